@@ -47,19 +47,6 @@ def _to_json(value: object) -> str:
 
 
 def _list_endpoints(network: Network, plan: Plan) -> dict[str, object]:
-    return {
-        "network": network.name,
-        "platform": network.platform.type,
-        "endpoints": [
-            {
-                "organization": e.organization,
-                "cluster": e.cluster,
-                "release": e.release,
-                "host": e.host,
-                "port": e.port,
-                "protocol": e.protocol,
-                "exposed": e.exposed,
-            }
-            for e in plan.endpoints
-        ],
-    }
+    fields = ("organization", "cluster", "release", "host", "port", "protocol", "exposed")
+    endpoints = [{name: getattr(endpoint, name) for name in fields} for endpoint in plan.endpoints]
+    return {"network": network.name, "platform": network.platform.type, "endpoints": endpoints}

@@ -5,32 +5,20 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
 from pathlib import Path
 
 from bevel_tui.network.model import Network
 from bevel_tui.operations.export import argocd, flux, helmfile, prerequisites, readme
 from bevel_tui.operations.export.handoffs import render_script, slug
 from bevel_tui.operations.export.manual_steps import by_hand, find_holds
-from bevel_tui.operations.export.releases import ExportPlan, export_values, release_folder
+from bevel_tui.operations.export.releases import REPOSITORY, ExportPlan, ExportTarget, list_open_values, release_folder
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.chart_files import Tree, templates
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.steps import SecretValue
+
+__all__ = ["ENGINES", "REPOSITORY", "ExportTarget", "list_manual_steps", "render_texts", "write_export"]
 
 ENGINES = ("flux", "argocd", "helmfile")
-#: placeholder for an unknown Git repository
-REPOSITORY = "https://git.example.com/you/network.git"
-
-
-@dataclass(frozen=True, slots=True)
-class ExportTarget:
-    """The deployment tool, its Git repository (`repository`, `branch`), and the ClusterSecretStore, if there is one."""
-
-    engine: str
-    repository: str = REPOSITORY
-    branch: str = "main"
-    store: str | None = None
 
 
 def render_texts(network: Network, plan: Plan, target: ExportTarget) -> dict[str, str]:
@@ -38,48 +26,32 @@ def render_texts(network: Network, plan: Plan, target: ExportTarget) -> dict[str
     export_plan = ExportPlan(network, plan)
     match target.engine:
         case "flux":
-            contents = flux.render_files(
-                export_plan, repository=target.repository, branch=target.branch, store=target.store
-            )
+            contents = flux.render_files(export_plan, target)
         case "argocd":
-            contents = argocd.render_files(
-                export_plan, repository=target.repository, branch=target.branch, store=target.store
-            )
+            contents = argocd.render_files(export_plan, target)
         case _:
             contents = helmfile.render_files(export_plan)
     charts = {step.id: f"charts/{release_folder(step)}" for step in export_plan.releases}
     for handoff in export_plan.handoffs:
-        contents[f"handoffs/{slug(handoff)}.sh"] = render_script(
-            export_plan, handoff, charts.get(handoff.target_step or "")
-        )
-    contents["README.md"] = readme.render_readme(
-        export_plan, target.engine, repository=target.repository, branch=target.branch, store=target.store
-    )
-    return contents
+        chart = charts.get(handoff.target_step or "")
+        contents[f"handoffs/{slug(handoff)}.sh"] = render_script(export_plan, handoff, chart)
+    return {**contents, "README.md": readme.render_readme(export_plan, target)}
 
 
 def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> list[str]:
     """The manual steps before or during the deployment, one sentence each."""
     export_plan = ExportPlan(network, plan)
     sentences = []
-    open_values = sum(
-        1 for step in export_plan.releases for gap in export_values(step)[1] if not isinstance(gap.value, SecretValue)
-    )
-    if open_values:
-        sentences.append(f"{open_values} values need your input (marked FILL-IN, listed in README.md)")
+    if open_values := list(list_open_values(export_plan)):
+        sentences.append(f"{len(open_values)} values need your input (marked FILL-IN, listed in README.md)")
     if target.engine != "helmfile" and target.repository == REPOSITORY:
         sentences.append("--repository is missing: replace the placeholder with your Git repository")
-    manual = by_hand(export_plan, target.engine, target.store)
-    if manual:
+    if manual := by_hand(export_plan, target):
         sentences.append(f"{len(manual)} handoffs are manual: run the scripts in handoffs/")
-    keys = prerequisites.list_keys(export_plan)
-    if keys:
+    if keys := prerequisites.list_keys(export_plan):
         sentences.append(f"{len(keys)} Secrets with node keys are missing: README.md explains how to create them")
-    held_releases = find_holds(export_plan, target.engine, target.store)
-    if held_releases:
-        sentences.append(
-            f"{len(held_releases)} releases are on hold until you resume them: README.md explains when to do so"
-        )
+    if held := find_holds(export_plan, target):
+        sentences.append(f"{len(held)} releases are on hold until you resume them: README.md explains when to do so")
     return sentences
 
 
@@ -94,12 +66,10 @@ def write_export(
     try:
         if folder.exists() and any(folder.iterdir()) and not force:
             raise BevelError(Code.USAGE, f"{folder} is not empty", remedy="Choose another folder, or add --force.")
-        count = 0
+        count = len(files)
         for path, text in files.items():
-            _write_file(
-                folder / path, text.encode(), executable=path.endswith(".sh"), secret=path.endswith((".token", ".key"))
-            )
-            count += 1
+            is_secret = path.endswith((".token", ".key"))
+            _write_file(folder / path, text.encode(), executable=path.endswith(".sh"), secret=is_secret)
         for chart, tree in charts.items():
             for path, content in omit_aggregated_rules(run_at_upgrades(tree)).items():
                 _write_file(folder / chart / path, content)

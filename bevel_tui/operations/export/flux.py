@@ -11,9 +11,8 @@ from itertools import pairwise
 from typing import Any
 
 from bevel_tui.operations.export import prerequisites
-from bevel_tui.operations.export.handoffs import build_external_secrets
 from bevel_tui.operations.export.manual_steps import find_holds
-from bevel_tui.operations.export.releases import ExportPlan, MissingValue, export_values, release_folder
+from bevel_tui.operations.export.releases import ExportPlan, ExportTarget, MissingValue, export_values, release_folder
 from bevel_tui.operations.export.yaml_text import dump_documents
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import ReleaseStep
@@ -26,41 +25,37 @@ TIMEOUT = "15m"
 _AGAIN = {"name": "RetryOnFailure", "retryInterval": "1m"}
 
 
-def render_files(export_plan: ExportPlan, *, repository: str, branch: str, store: str | None) -> dict[str, str]:
-    """File contents by path. `repository`: URL of the Git repository for them; `store`: a ClusterSecretStore."""
+def render_files(export_plan: ExportPlan, target: ExportTarget) -> dict[str, str]:
+    """File contents by path."""
     contents: dict[str, str] = {}
-    held_releases = find_holds(export_plan, "flux", store)
+    held_releases = find_holds(export_plan, target)
     for cluster in export_plan.clusters():
         folder = f"clusters/{cluster}"
         contents[f"{folder}/00-namespaces.yaml"] = dump_documents(prerequisites.build_namespaces(export_plan, cluster))
-        contents[f"{folder}/01-source.yaml"] = dump_documents([_build_source(export_plan, repository, branch)])
-        if store is not None:
-            external_secrets = [
-                *prerequisites.build_external_secrets(export_plan, cluster, store),
-                *build_handoff_secrets(export_plan, cluster, store),
-            ]
-            if external_secrets:
-                contents[f"{folder}/02-external-secrets.yaml"] = dump_documents(external_secrets)
+        contents[f"{folder}/01-source.yaml"] = dump_documents([_build_source(export_plan, target)])
+        if external_secrets := prerequisites.build_store_objects(export_plan, cluster, target.store):
+            contents[f"{folder}/02-external-secrets.yaml"] = dump_documents(external_secrets)
         for step in export_plan.releases:
             if step.cluster == cluster:
-                contents[f"{folder}/releases/{step.namespace}-{step.release}.yaml"] = dump_documents(
-                    [build_release(export_plan, step, held=step.id in held_releases)]
-                )
+                release = build_release(export_plan, step, held=step.id in held_releases)
+                contents[f"{folder}/releases/{step.namespace}-{step.release}.yaml"] = dump_documents([release])
     return contents
 
 
-def _build_source(export_plan: ExportPlan, repository: str, branch: str) -> MutableObject:
+def _build_source(export_plan: ExportPlan, target: ExportTarget) -> MutableObject:
     return {
         "apiVersion": "source.toolkit.fluxcd.io/v1",
         "kind": "GitRepository",
         "metadata": {"name": export_plan.network.name, "namespace": NAMESPACE},
-        "spec": {"interval": "1m", "url": repository, "ref": {"branch": branch}},
+        "spec": {"interval": "1m", "url": target.repository, "ref": {"branch": target.branch}},
     }
 
 
 def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> MutableObject:
     """The HelmRelease of a release. `held`: suspended until the user resumes it."""
     plain, _ = export_values(step)
+    # Flux must not wait for objects that become ready only after a later release
+    action = {"strategy": _AGAIN, **({"disableWait": True} if step.later else {})}
     spec: dict[str, object] = {
         "interval": "10m",
         "timeout": TIMEOUT,
@@ -73,22 +68,16 @@ def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> 
             }
         },
         # failed releases are not uninstalled, because hooks of Bevel's charts would delete their keys
-        "install": {"strategy": dict(_AGAIN), **_limit_waiting(step)},
-        "upgrade": {"strategy": dict(_AGAIN), **_limit_waiting(step)},
+        "install": action,
+        "upgrade": action,
         "values": plain,
     }
-    needs = [
-        {"name": earlier_release.release, "namespace": earlier_release.namespace}
-        for earlier_release in export_plan.before(step)
-        if earlier_release.cluster == step.cluster
-    ]
-    if needs:
-        spec["dependsOn"] = needs
+    if needs := [earlier for earlier in export_plan.before(step) if earlier.cluster == step.cluster]:
+        spec["dependsOn"] = [{"name": need.release, "namespace": need.namespace} for need in needs]
     if held:
         spec["suspend"] = True
-    secret = prerequisites.VALUES_SECRET.format(step.release)
-    gaps = prerequisites.secret_gaps(step)
-    if gaps:
+    if gaps := prerequisites.secret_gaps(step):
+        secret = prerequisites.VALUES_SECRET.format(step.release)
         spec["valuesFrom"] = [{"kind": "Secret", "name": secret, "valuesKey": prerequisites.VALUES_KEY}]
         for gap in gaps:
             _leave_out_list(plain, gap)
@@ -109,22 +98,3 @@ def _leave_out_list(plain: dict[str, Any], gap: MissingValue) -> None:
             place.pop(part, None)
             return
         place = place.get(part) or {}
-
-
-def _limit_waiting(step: ReleaseStep) -> dict[str, object]:
-    """Settings that keep Flux from waiting for objects that become ready only after a later release."""
-    return {"disableWait": True} if step.later else {}
-
-
-def build_handoff_secrets(export_plan: ExportPlan, cluster: str, store: str) -> list[MutableObject]:
-    """The objects with which External Secrets copies handoffs from and to a cluster."""
-    manifests = []
-    for handoff in export_plan.handoffs:
-        pair = build_external_secrets(handoff, store)
-        if pair is None:
-            continue
-        if handoff.cluster == cluster:
-            manifests.append(pair[0])
-        if handoff.target_cluster == cluster:
-            manifests.append(pair[1])
-    return manifests

@@ -10,7 +10,7 @@ import re
 
 from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.steps import HandoffStep
+from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef
 from bevel_tui.records.text import shell
 
 
@@ -46,7 +46,9 @@ def _render_commands(export_plan: ExportPlan, handoff: HandoffStep, chart: str |
     """The main lines of the script. Between operators it uses a file, because neither can read the other's cluster."""
     kubectl = shell.kubectl(export_plan.context(handoff.cluster), handoff.source.namespace)
     into = handoff.target_object
-    command = _build_content_command(handoff, kubectl) if into is None else _build_object_command(handoff, kubectl)
+    command = (
+        _build_content_command(handoff, kubectl) if into is None else _build_object_command(handoff, into, kubectl)
+    )
     if handoff.crossing == "export":
         return _to_file(command, outgoing_file(handoff))
     if into is None:
@@ -86,7 +88,7 @@ def _keep_field(field: str) -> str:
 def _build_content_command(handoff: HandoffStep, kubectl: str) -> str:
     source = handoff.source
     if handoff.log is not None:
-        return _build_log_command(handoff, kubectl)
+        return _build_log_command(handoff.source, handoff.log, kubectl)
     get = f"{kubectl} get {source.kind.lower()} {source.name} -o json"
     if handoff.key is not None:
         return f"{get} | jq -ej {shell.quoted(_build_key_filter(handoff))}"
@@ -101,26 +103,21 @@ def _select_keys(handoff: HandoffStep) -> str:
     return "{" + ", ".join(json.dumps(key) for key in handoff.keep) + "}" if handoff.keep else "."
 
 
-def _build_log_command(handoff: HandoffStep, kubectl: str) -> str:
-    log = handoff.log
-    if log is None:
-        raise ValueError(handoff.id)
+def _build_log_command(pod: ObjectRef, log: ContainerLog, kubectl: str) -> str:
     # the plan's expressions are in jq's syntax, which differs from sed's
     match = f'[inputs | match({json.dumps(f"^(?:{log.pattern})$")}).captures[0].string] | last // error("not said yet")'
-    return f"{kubectl} logs {handoff.source.name} -c {log.container} | jq -Rnj {shell.quoted(match)}"
+    return f"{kubectl} logs {pod.name} -c {log.container} | jq -Rnj {shell.quoted(match)}"
 
 
-def _build_object_command(handoff: HandoffStep, kubectl: str) -> str:
+def _build_object_command(handoff: HandoffStep, into: ObjectRef, kubectl: str) -> str:
     """A command that prints the target object as JSON."""
-    into, source = handoff.target_object, handoff.source
-    if into is None:
-        raise ValueError(handoff.id)
+    source = handoff.source
     object_head = f'{{apiVersion: "v1", kind: "{into.kind}", metadata: {{name: "{into.name}", namespace: "{into.namespace}"}}, data: '
     encode = into.kind == "Secret"
     if handoff.log is not None:
         value = "$value | @base64" if encode else "$value"
         object_text = shell.quoted(f"{object_head}{{{json.dumps(str(handoff.key))}: ({value})}}}}")
-        return f'jq -en --arg value "$({_build_log_command(handoff, kubectl)})" {object_text}'
+        return f'jq -en --arg value "$({_build_log_command(handoff.source, handoff.log, kubectl)})" {object_text}'
     get = f"{kubectl} get {source.kind.lower()} {source.name} -o json"
     if handoff.key is not None:
         value_filter = _build_key_filter(handoff) + (" | @base64" if encode else "")
@@ -136,16 +133,16 @@ def _build_object_command(handoff: HandoffStep, kubectl: str) -> str:
 # ---------------------------------------------------------------- External Secrets
 
 
-def build_external_secrets(handoff: HandoffStep, store: str) -> tuple[MutableObject, MutableObject] | None:
-    """A PushSecret for the source's cluster and an ExternalSecret for the target's, through a ClusterSecretStore.
+def build_external_secrets(handoff: HandoffStep, store: str) -> dict[str, MutableObject]:
+    """By cluster: a PushSecret for the source and an ExternalSecret for the target, through a ClusterSecretStore.
 
-    None if External Secrets cannot do it: it copies only keys of Secrets, and fills no chart files.
+    Empty if External Secrets cannot do it: it copies only keys of Secrets, and fills no chart files.
     """
     into, source = handoff.target_object, handoff.source
     if into is None or into.kind != "Secret" or source.kind != "Secret" or handoff.key is not None or not handoff.keep:
-        return None
+        return {}
     if handoff.cluster == handoff.target_cluster or handoff.crossing is not None:
-        return None
+        return {}
     remote = slug(handoff)
     push: MutableObject = {
         "apiVersion": "external-secrets.io/v1alpha1",
@@ -161,7 +158,8 @@ def build_external_secrets(handoff: HandoffStep, store: str) -> tuple[MutableObj
             ],
         },
     }
-    return push, external_secret(into.name, str(into.namespace), store, {key: (remote, key) for key in handoff.keep})
+    pull = external_secret(into.name, str(into.namespace), store, {key: (remote, key) for key in handoff.keep})
+    return {handoff.cluster: push, handoff.target_cluster: pull}
 
 
 def external_secret(name: str, namespace: str, store: str, keys: dict[str, tuple[str, str]]) -> MutableObject:

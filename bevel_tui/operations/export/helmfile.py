@@ -40,9 +40,7 @@ def render_files(export_plan: ExportPlan) -> dict[str, str]:
     return contents
 
 
-_HEAD = """\
-# Written by bevel-tui. Run `helmfile sync` here; README.md lists the prerequisites.
-"""
+_HEAD = "# Written by bevel-tui. Run `helmfile sync` here; README.md lists the prerequisites.\n"
 
 
 def values_path(step: ReleaseStep) -> str:
@@ -59,10 +57,10 @@ def _build_release(export_plan: ExportPlan, step: ReleaseStep) -> dict[str, obje
         "values": [values_path(step)],
         "labels": {"part": "gateway" if step in export_plan.gateways else "ledger"},
     }
-    if needs := [
-        f"{export_plan.context(need.cluster)}/{need.namespace}/{need.release}" for need in export_plan.before(step)
-    ]:
-        release_entry["needs"] = needs
+    if needs := export_plan.before(step):
+        release_entry["needs"] = [
+            f"{export_plan.context(need.cluster)}/{need.namespace}/{need.release}" for need in needs
+        ]
     if step.later:
         release_entry |= {"wait": False, "waitForJobs": False}
     if hooks := list(_list_hooks(export_plan, step)):

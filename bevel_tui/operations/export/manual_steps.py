@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bevel_tui.operations.export.handoffs import build_external_secrets
-from bevel_tui.operations.export.releases import ExportPlan
+from bevel_tui.operations.export.releases import ExportPlan, ExportTarget
 from bevel_tui.records.steps import HandoffStep, KeysStep, ReleaseStep
 
 
@@ -24,23 +24,23 @@ class ReleaseHold:
     releases: tuple[ReleaseStep, ...]
 
 
-def by_hand(export_plan: ExportPlan, engine: str, store: str | None) -> list[HandoffStep]:
+def by_hand(export_plan: ExportPlan, target: ExportTarget) -> list[HandoffStep]:
     """The handoffs that the user does."""
-    if engine == "helmfile":
+    if target.engine == "helmfile":
         return [h for h in export_plan.handoffs if h.crossing is not None]
-    return [h for h in export_plan.handoffs if store is None or build_external_secrets(h, store) is None]
+    return [h for h in export_plan.handoffs if target.store is None or not build_external_secrets(h, target.store)]
 
 
-def find_holds(export_plan: ExportPlan, engine: str, store: str | None) -> dict[str, ReleaseHold]:
+def find_holds(export_plan: ExportPlan, target: ExportTarget) -> dict[str, ReleaseHold]:
     """The held releases by step id, in the plan's order. Empty for helmfile, which runs on one machine."""
-    if engine == "helmfile":
+    if target.engine == "helmfile":
         return {}
-    manual = {handoff.id for handoff in by_hand(export_plan, engine, store)}
+    manual = {handoff.id for handoff in by_hand(export_plan, target)}
     holds_by_step = {}
     for step in export_plan.releases:
         handoffs = tuple(handoff for handoff in export_plan.waits_for(step) if handoff.id in manual)
         # dependsOn of Flux works only within a cluster
-        earlier = export_plan.before(step) if engine == "flux" else ()
+        earlier = export_plan.before(step) if target.engine == "flux" else ()
         other_releases = tuple(release for release in earlier if release.cluster != step.cluster)
         keys = export_plan.keys_for(step)
         if handoffs or keys or other_releases:

@@ -6,8 +6,8 @@ import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 
-from bevel_tui.operations.export.handoffs import external_secret
-from bevel_tui.operations.export.releases import FILL_IN, ExportPlan, MissingValue, export_values
+from bevel_tui.operations.export.handoffs import build_external_secrets, external_secret
+from bevel_tui.operations.export.releases import FILL_IN, ExportPlan, MissingValue, export_values, is_key_step
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import (
@@ -45,9 +45,7 @@ def list_secrets(export_plan: ExportPlan, cluster: str) -> list[SecretStep]:
 
 def list_keys(export_plan: ExportPlan) -> list[KeysStep]:
     """The Secrets with node keys, which bevel-tui creates itself in a deployment."""
-    return [
-        s for s in export_plan.plan.steps if isinstance(s, KeysStep) and not isinstance(s, PasswordsStep) and s.managed
-    ]
+    return [step for step in export_plan.plan.steps if is_key_step(step)]
 
 
 def list_passwords(export_plan: ExportPlan, cluster: str | None = None) -> list[PasswordsStep]:
@@ -98,17 +96,22 @@ def _holds_secret(value: object) -> bool:
     return isinstance(value, SecretValue)
 
 
-def build_external_secrets(export_plan: ExportPlan, cluster: str, store: str) -> list[MutableObject]:
-    """ExternalSecrets for all of them, from a ClusterSecretStore. Remote keys have the names of the references."""
+def build_store_objects(export_plan: ExportPlan, cluster: str, store: str | None) -> list[MutableObject]:
+    """The objects with which External Secrets fills a cluster's Secrets and copies its handoffs. Empty without a
+    ClusterSecretStore. Remote keys have the names of the references."""
+    if store is None:
+        return []
     manifests = [_build_given_secret(step, store) for step in list_secrets(export_plan, cluster)]
     for step in list_keys(export_plan):
         if step.cluster == cluster:
             manifests.append(_build_generated_secret(step, node_keys(step.keys).NAMES, store))
     for step in list_passwords(export_plan, cluster):
         manifests.append(_build_generated_secret(step, [password.key for password in step.passwords], store))
-    return manifests + [
-        _build_values_secret(release, store) for release in _list_releases_with_secrets(export_plan, cluster)
-    ]
+    manifests += [_build_values_secret(release, store) for release in _list_releases_with_secrets(export_plan, cluster)]
+    for handoff in export_plan.handoffs:
+        if manifest := build_external_secrets(handoff, store).get(cluster):
+            manifests.append(manifest)
+    return manifests
 
 
 def _build_given_secret(step: SecretStep, store: str) -> MutableObject:
@@ -191,7 +194,8 @@ def _build_values_command(kubectl: str, release: ReleaseStep) -> str:
 def _build_command(kubectl: str, step: SecretStep) -> str:
     data = dict(step.data)
     if step.secret_type == "Opaque":  # noqa: S105 - a type
-        return _build_generic_command(kubectl, step.name, data)
+        fields = ", ".join(f'"{key}": (env.v{i} | @base64)' for i, key in enumerate(data))
+        return _build_secret_command(kubectl, step.name, list(data.values()), fields)
     user, password = data["username"], data["password"]
     return (
         f"jq -n --arg user {_quote_value(user)} --arg word {_quote_value(password)} "
@@ -207,10 +211,8 @@ def _build_passwords_command(kubectl: str, step: PasswordsStep) -> str:
     assignments = []
     for index, password in enumerate(step.passwords):
         value = "echo p$(openssl rand -hex 16)"
-        if password.former_if is not None:
-            lookup = (
-                f"{kubectl} get {password.former_if.kind.lower()} {password.former_if.name} --ignore-not-found -o name"
-            )
+        if (witness := password.former_if) is not None:
+            lookup = f"{kubectl} get {witness.kind.lower()} {witness.name} --ignore-not-found -o name"
             value = f'[ -n "$({lookup})" ] && echo {shell.quoted(password.former)} || {value}'
         assignments.append(f"v{index}=$({value})")
     fields = ", ".join(f'"{password.key}": (env.v{index} | @base64)' for index, password in enumerate(step.passwords))
@@ -235,13 +237,8 @@ def _build_certificate_command(kubectl: str, name: str, host: str) -> str:
     return f'{kubectl} get secret {name} > /dev/null 2>&1 || ({key} && v1=$(echo "$v0" | {request}) && {create})'
 
 
-def _build_generic_command(kubectl: str, name: str, data: Mapping[str, object]) -> str:
-    """Create a Secret from JSON on standard input, because all users of the machine can see arguments."""
-    fields = ", ".join(f'"{key}": (env.v{i} | @base64)' for i, key in enumerate(data))
-    return _build_secret_command(kubectl, name, list(data.values()), fields)
-
-
 def _build_secret_command(kubectl: str, name: str, values: Sequence[object], fields: str) -> str:
+    """Create a Secret from JSON on standard input, because all users of the machine can see arguments."""
     exports = " ".join(f"v{i}={_quote_value(value)}" for i, value in enumerate(values))
     secret_text = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{name}"}}, data: {{{fields}}}}}'
     return f"{exports} jq -n {shell.quoted(secret_text)} | {kubectl} apply -f -"

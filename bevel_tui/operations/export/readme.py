@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from bevel_tui.operations.export import argocd, prerequisites
 from bevel_tui.operations.export.handoffs import outgoing_file, slug
 from bevel_tui.operations.export.manual_steps import by_hand, find_holds
-from bevel_tui.operations.export.releases import ExportPlan, export_values, release_folder, value_command
+from bevel_tui.operations.export.releases import ExportPlan, ExportTarget, list_open_values, release_folder
 from bevel_tui.platforms.registry import node_keys
-from bevel_tui.records.steps import DnsStep, HandoffStep, KeysStep, SecretValue
+from bevel_tui.records.steps import DnsStep, HandoffStep, KeysStep
 from bevel_tui.records.text.shell import kubectl
 
 TITLES = {"flux": "Flux", "argocd": "Argo CD", "helmfile": "helmfile"}
@@ -47,14 +47,14 @@ In this folder, run:
 }
 
 
-def render_readme(export_plan: ExportPlan, engine: str, *, repository: str, branch: str, store: str | None) -> str:
+def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
     """The text of README.md."""
-    network = export_plan.network
+    network, engine = export_plan.network, target.engine
     bootstrap = "\n".join(
         f"    {kubectl(export_plan.context(c))} apply -f clusters/{c}/ -R   # or a Flux Kustomization for that folder"
         for c in export_plan.clusters()
     )
-    start = _START[engine].format(repository=repository, branch=branch, bootstrap=bootstrap)
+    start = _START[engine].format(repository=target.repository, branch=target.branch, bootstrap=bootstrap)
     parts = [
         f"# {network.name} for {TITLES[engine]}\n",
         f"Written by bevel-tui from the plan for a {network.platform.type} network "
@@ -62,14 +62,14 @@ def render_readme(export_plan: ExportPlan, engine: str, *, repository: str, bran
         "dependencies and patches. Files from other releases are added during the deployment. "
         "The exported files contain no secrets.\n",
         _NEEDS[engine],
-        *_explain_gateways(export_plan, engine, repository, branch),
+        *_explain_gateways(export_plan, target),
         *_explain_records(export_plan),
         *_explain_gaps(export_plan),
-        *_explain_secrets(export_plan, engine, store),
+        *_explain_secrets(export_plan, target),
         f"## {'The rest' if export_plan.gateways else 'Start'}\n",
         start,
-        *_explain_handoffs(export_plan, engine, store),
-        *_explain_holds(export_plan, engine, store),
+        *_explain_handoffs(export_plan, target),
+        *_explain_holds(export_plan, target),
         "## Check\n",
         f"{TITLES[engine]} does not test connections from outside the clusters. To test them, run bevel-tui with the same preset:\n",
         "    bevel-tui check --preset FILE\n",
@@ -77,17 +77,17 @@ def render_readme(export_plan: ExportPlan, engine: str, *, repository: str, bran
     return "\n".join(parts)
 
 
-def _explain_gateways(export_plan: ExportPlan, engine: str, repository: str, branch: str) -> list[str]:
+def _explain_gateways(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
     """How to install the gateways before all other releases."""
     if not export_plan.gateways:
         return []
-    if engine == "helmfile":
+    if target.engine == "helmfile":
         lines = ["    helmfile sync --selector part=gateway"]
     else:
-        lines = [f"Commit this folder to {repository} (branch {branch}), then:\n"]
+        lines = [f"Commit this folder to {target.repository} (branch {target.branch}), then:\n"]
         lines += [
-            f"    {kubectl(export_plan.context(cluster) if engine == 'flux' else None)} apply -f "
-            + " -f ".join(_files_of_gateway(export_plan, engine, cluster))
+            f"    {kubectl(export_plan.context(cluster) if target.engine == 'flux' else None)} apply -f "
+            + " -f ".join(_files_of_gateway(export_plan, target.engine, cluster))
             for cluster in dict.fromkeys(step.cluster for step in export_plan.gateways)
         ]
     return ["## Gateways\n", *lines, ""]
@@ -96,10 +96,7 @@ def _explain_gateways(export_plan: ExportPlan, engine: str, repository: str, bra
 def _files_of_gateway(export_plan: ExportPlan, engine: str, cluster: str) -> list[str]:
     steps = [step for step in export_plan.gateways if step.cluster == cluster]
     if engine == "argocd":
-        return [
-            f"apps/{cluster}-groundwork.yaml",
-            *(f"apps/{argocd.application_name(export_plan, step)}.yaml" for step in steps),
-        ]
+        return [f"apps/{name}.yaml" for name in (f"{cluster}-groundwork", *map(argocd.name_application, steps))]
     folder = f"clusters/{cluster}"
     releases = [f"{folder}/releases/{step.namespace}-{step.release}.yaml" for step in steps]
     return [f"{folder}/00-namespaces.yaml", f"{folder}/01-source.yaml", *releases]
@@ -118,48 +115,43 @@ def _explain_records(export_plan: ExportPlan) -> list[str]:
 
 def _explain_gaps(export_plan: ExportPlan) -> list[str]:
     places_by_question: dict[tuple[str, str], list[str]] = {}
-    for step in export_plan.releases:
-        for gap in export_values(step)[1]:
-            if not isinstance(gap.value, SecretValue):
-                places_by_question.setdefault((gap.dotted, value_command(export_plan, step, gap)), []).append(
-                    release_folder(step)
-                )
-    rows = [
-        f"- `{dotted}` of {', '.join(places)}: `{question}`"
-        for (dotted, question), places in places_by_question.items()
-    ]
-    if not rows:
+    for step, dotted, question in list_open_values(export_plan):
+        places_by_question.setdefault((dotted, question), []).append(release_folder(step))
+    if not places_by_question:
         return []
     return [
         "## To fill in\n",
         "Replace the FILL-IN markers with these values, which are available only from the clusters. "
         "(No storage values are needed if the preset has `clusters[].storage` or a provider that Bevel's charts "
         "support.)\n",
-        *rows,
+        *(
+            f"- `{path}` of {', '.join(places)}: `{question}`"
+            for (path, question), places in places_by_question.items()
+        ),
         "",
     ]
 
 
-def _explain_secrets(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
+def _explain_secrets(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
     lines = [
-        *_explain_commands(export_plan, engine, store),
-        *(_explain_argocd_values(export_plan) if engine == "argocd" else ()),
-        *_explain_passwords(export_plan, store),
+        *_explain_commands(export_plan, target),
+        *(_explain_argocd_values(export_plan) if target.engine == "argocd" else ()),
+        *_explain_passwords(export_plan, target.store),
     ]
     if keys_steps := prerequisites.list_keys(export_plan):
-        lines += [*_node_keys(export_plan, keys_steps, store), ""]
+        lines += [*_node_keys(export_plan, keys_steps, target.store), ""]
     return ["## Secrets\n", *lines, ""] if lines else []
 
 
-def _explain_commands(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
+def _explain_commands(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
     commands = [f"    {command}" for command in prerequisites.list_commands(export_plan)]
     if not commands:
         return []
-    if store is not None:
+    if target.store is not None:
         return [
-            f"ExternalSecrets read the secret values from the ClusterSecretStore `{store}`, using the variable names as keys.\n"
+            f"ExternalSecrets read the secret values from the ClusterSecretStore `{target.store}`, using the variable names as keys.\n"
         ]
-    if engine != "helmfile":
+    if target.engine != "helmfile":
         return ["Make sure that the namespaces exist, then set the variables and run:\n", *commands, ""]
     lines = ["helmfile reads secret values from the environment when it runs. First, set the variables and run:\n"]
     for cluster in export_plan.clusters():
@@ -215,14 +207,15 @@ def _node_keys(export_plan: ExportPlan, keys_steps: list[KeysStep], store: str |
     return lines
 
 
-def _explain_handoffs(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
+def _explain_handoffs(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
     if not export_plan.handoffs:
         return []
-    lines, manual = ["## Handoffs\n"], by_hand(export_plan, engine, store)
+    engine = target.engine
+    lines, manual = ["## Handoffs\n"], by_hand(export_plan, target)
     if engine == "helmfile":
         lines += ["helmfile copies data between releases automatically, using the scripts in `handoffs/`.\n"]
     elif carried := [handoff.id for handoff in export_plan.handoffs if handoff not in manual]:
-        lines += [f"External Secrets copies {', '.join(carried)} through `{store}`.\n"]
+        lines += [f"External Secrets copies {', '.join(carried)} through `{target.store}`.\n"]
     if not manual:
         return lines
     if engine == "helmfile":
@@ -244,9 +237,9 @@ _GO_ON = {
 }
 
 
-def _explain_holds(export_plan: ExportPlan, engine: str, store: str | None) -> list[str]:
+def _explain_holds(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
     """When to start the held releases, in a possible order."""
-    held_releases = find_holds(export_plan, engine, store)
+    held_releases = find_holds(export_plan, target)
     if not held_releases:
         return []
     rows = []
@@ -257,7 +250,7 @@ def _explain_holds(export_plan: ExportPlan, engine: str, store: str | None) -> l
             *(f"{release_folder(release)} is ready" for release in hold.releases),
         ]
         rows.append(f"1. **{release_folder(hold.step)}**, when {', '.join(needed)}")
-    return ["## Held back\n", f"These are {_GO_ON[engine]}.\n", *rows, ""]
+    return ["## Held back\n", f"These are {_GO_ON[target.engine]}.\n", *rows, ""]
 
 
 def _by_hand(handoff: HandoffStep) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property
+from typing import TypeGuard
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
@@ -22,6 +23,19 @@ from bevel_tui.records.text import shell
 
 #: placeholder for values that only the cluster knows
 FILL_IN = "FILL-IN"
+
+#: placeholder for an unknown Git repository
+REPOSITORY = "https://git.example.com/you/network.git"
+
+
+@dataclass(frozen=True, slots=True)
+class ExportTarget:
+    """The deployment tool, its Git repository (`repository`, `branch`), and the ClusterSecretStore, if there is one."""
+
+    engine: str
+    repository: str = REPOSITORY
+    branch: str = "main"
+    store: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,13 +104,7 @@ class ExportPlan:
 
     def keys_for(self, step: ReleaseStep) -> tuple[KeysStep, ...]:
         """The Secrets with node keys that this release needs."""
-        return tuple(
-            earlier_step
-            for earlier_step in self._find_earlier_steps(step)
-            if isinstance(earlier_step, KeysStep)
-            and not isinstance(earlier_step, PasswordsStep)
-            and earlier_step.managed
-        )
+        return tuple(earlier_step for earlier_step in self._find_earlier_steps(step) if is_key_step(earlier_step))
 
     def files_for(self, step: ReleaseStep) -> tuple[HandoffStep, ...]:
         """The handoffs that write a file of this release's chart."""
@@ -105,9 +113,7 @@ class ExportPlan:
     def wave(self, step: ReleaseStep) -> int:
         """The length of the longest chain of releases before it."""
         if step.id not in self._waves:
-            self._waves[step.id] = max(
-                (self.wave(earlier_release) + 1 for earlier_release in self.before(step)), default=0
-            )
+            self._waves[step.id] = max((self.wave(earlier) + 1 for earlier in self.before(step)), default=0)
         return self._waves[step.id]
 
     @cached_property
@@ -132,6 +138,11 @@ class ExportPlan:
 def release_folder(step: ReleaseStep) -> str:
     """The folder of a release: cluster/namespace/release."""
     return f"{step.cluster}/{step.namespace}/{step.release}"
+
+
+def is_key_step(step: Step) -> TypeGuard[KeysStep]:
+    """Whether a step creates a Secret with the keys of a node of this operator."""
+    return isinstance(step, KeysStep) and not isinstance(step, PasswordsStep) and step.managed
 
 
 def export_values(step: ReleaseStep) -> tuple[dict[str, object], tuple[MissingValue, ...]]:
@@ -167,27 +178,28 @@ def _replace_gaps(value: object, path: tuple[str | int, ...], gaps: list[Missing
     return {} if isinstance(value, ClusterFact) and value.what == "parameters" else FILL_IN
 
 
-def value_command(export_plan: ExportPlan, step: ReleaseStep, gap: MissingValue) -> str:
-    """The command that prints the value of a gap that is not secret."""
-    value = gap.value
-    if isinstance(value, ClusterFact):
-        context = export_plan.context(value.cluster or step.cluster)
-        kubectl = shell.kubectl(context)
-        match value.what:
-            case "provisioner" | "parameters":
-                if value.storage_class:
-                    return f"{kubectl} get storageclass {value.storage_class} -o yaml  # {value.what}"
-                return f"{kubectl} get storageclass -o yaml  # {value.what} of the default class"
-            case "server":
-                return f"{kubectl} config view --minify -o jsonpath='{{.clusters[0].cluster.server}}'"
-            case "node-address":
-                return f"{kubectl} get nodes -o wide"
-            case _:
-                return f"{kubectl} get services -A  # EXTERNAL-IP of the gateway"
-    if isinstance(value, ObjectValue):
-        get_command = (
-            f"{shell.kubectl(export_plan.context(step.cluster), value.ref.namespace)} get {value.ref.kind.lower()}"
-        )
-        field_note = f" {value.field} of" if value.field else ""
-        return f"{get_command} {value.ref.name} -o yaml  #{field_note} {value.key}, as {value.form}"
-    return ""
+def list_open_values(export_plan: ExportPlan) -> Iterator[tuple[ReleaseStep, str, str]]:
+    """For each gap that is not secret: its release, its dotted path, and the command that prints its value."""
+    for step in export_plan.releases:
+        for gap in export_values(step)[1]:
+            if isinstance(gap.value, ClusterFact):
+                kubectl = shell.kubectl(export_plan.context(gap.value.cluster or step.cluster))
+                yield step, gap.dotted, f"{kubectl} {_ask_for_fact(gap.value)}"
+            elif isinstance(gap.value, ObjectValue):
+                ref, field_note = gap.value.ref, f" {gap.value.field} of" if gap.value.field else ""
+                get = f"{shell.kubectl(export_plan.context(step.cluster), ref.namespace)} get {ref.kind.lower()} {ref.name}"
+                yield step, gap.dotted, f"{get} -o yaml  #{field_note} {gap.value.key}, as {gap.value.form}"
+
+
+def _ask_for_fact(fact: ClusterFact) -> str:
+    match fact.what:
+        case "provisioner" | "parameters":
+            if fact.storage_class:
+                return f"get storageclass {fact.storage_class} -o yaml  # {fact.what}"
+            return f"get storageclass -o yaml  # {fact.what} of the default class"
+        case "server":
+            return "config view --minify -o jsonpath='{.clusters[0].cluster.server}'"
+        case "node-address":
+            return "get nodes -o wide"
+        case _:
+            return "get services -A  # EXTERNAL-IP of the gateway"

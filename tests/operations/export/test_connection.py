@@ -86,8 +86,8 @@ def test_ethereum(preset: str, chain: int) -> None:
 def test_indy_genesis() -> None:
     network = load("indy-two-clusters")
     places = find_places(network, build(network))
-    made = render_files(network, build(network), {place: f"text of {place.key}" for place in places})
-    assert made["pool_transactions_genesis"] == "text of pool_transactions_genesis"
+    made = render_files(network, build(network), {place: f"<{place.key}>" for place in places})
+    assert made["pool_transactions_genesis"] == "<pool_transactions_genesis>"
     assert "domain_transactions_genesis" in made
 
 

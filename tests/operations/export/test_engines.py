@@ -155,7 +155,7 @@ def test_order(name: str) -> None:
             if other.cluster == step.cluster:
                 wanted = {"name": other.release, "namespace": other.namespace}
                 assert wanted in flux[step.cluster, str(step.namespace), step.release]["dependsOn"]
-        waits = step.id in find_holds(work, "flux", None)
+        waits = step.id in find_holds(work, ExportTarget("flux"))
         assert flux[step.cluster, str(step.namespace), step.release].get("suspend", False) is waits
 
 
@@ -342,7 +342,7 @@ def test_external_secrets_carry_what_they_can() -> None:
     pushed = {m["match"]["remoteRef"]["remoteKey"] for d in east for m in d["spec"]["data"]}
     pulled = {item["remoteRef"]["key"] for d in west for item in d["spec"]["data"]}
     assert pushed == pulled
-    assert "cannot copy these" not in files["README.md"]
+    assert "sh handoffs/" not in files["README.md"]
 
 
 def test_gateways_and_their_records_come_before_the_rest() -> None:

@@ -33,7 +33,7 @@ def test_what_is_left_to_do_is_told() -> None:
     network = load("besu-two-clusters")
     told = list_manual_steps(network, build(network), ExportTarget("flux"))
     assert any("--repository" in line for line in told)
-    assert any("2 handoffs are manual" in line for line in told)
+    assert [line.split()[0] for line in told if "handoffs/" in line] == ["2"]
     assert not any("handoffs" in line for line in list_manual_steps(network, build(network), ExportTarget("helmfile")))
 
 
@@ -55,7 +55,7 @@ def test_real_charts_are_in_the_folder(tmp_path: Path) -> None:
 def test_an_engine_needs_a_folder() -> None:
     found = CliRunner().invoke(cli, ["export", "--preset", "besu-one-cluster", "--format", "flux"])
     assert found.exit_code == 2
-    assert "--to is missing" in found.output
+    assert "--to" in found.output
 
 
 def test_an_aggregated_role_leaves_its_rules_to_kubernetes(tmp_path: Path) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import yaml
 
 from bevel_tui.network.load import load
@@ -14,4 +16,4 @@ def test_an_automated_sync_is_set_in_the_file_that_argocd_restores() -> None:
     files = {str(path): text for path, text in render_texts(network, build(network), ExportTarget("argocd")).items()}
     parents = [document for text in files.values() if "selfHeal: true" in text for document in yaml.safe_load_all(text)]
     assert parents, "a parent Application undoes changes in the cluster"
-    assert "add `automated: {}` to `syncPolicy` in its file" in files["README.md"]
+    assert re.search(r"`automated: {}`.*`syncPolicy`.*`apps/`", files["README.md"])
