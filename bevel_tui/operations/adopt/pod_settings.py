@@ -98,10 +98,8 @@ def _compare_pods(
         yield from _compare_images(container.image, planned_images[container.name])
         purpose = pod_policy.find_purpose(pod, container.name)
         if is_node and purpose != "sidecar":
-            yield (
-                f"roles.{own_role}.{RESOURCE_FIELDS[purpose]}",
-                _read_amounts(container) if has_own_resources else None,
-            )
+            amounts = _read_amounts(container) if has_own_resources else None
+            yield f"roles.{own_role}.{RESOURCE_FIELDS[purpose]}", amounts
 
 
 def _read_workloads(release: InstalledRelease) -> list[Workload]:

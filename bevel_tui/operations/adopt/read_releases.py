@@ -33,7 +33,7 @@ from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.survey import FoundGateway
-from bevel_tui.tasks import gather_all
+from bevel_tui.tasks import gather_all, gather_or_stop
 
 #: labels of Helm's records, without earlier revisions
 _RECORDS = "owner=helm,status!=superseded,status!=uninstalled,status!=uninstalling"
@@ -266,9 +266,7 @@ async def _list_objects(client: ClusterClient, kind: str, namespaces: Iterable[s
     """Objects of the given namespaces, or of all. Raises ApiError."""
     if not namespaces:
         return await client.list("v1", kind, labels=labels)
-    object_lists = await asyncio.gather(
-        *(client.list("v1", kind, namespace, labels=labels) for namespace in namespaces)
-    )
+    object_lists = await gather_or_stop(*(client.list("v1", kind, name, labels=labels) for name in namespaces))
     return [item for object_list in object_lists for item in object_list]
 
 

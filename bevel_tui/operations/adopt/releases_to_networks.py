@@ -120,15 +120,15 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
         _refuse_earlier_charts(record, places)
         description = adoption.describe(places)
     except ValueError as error:
+        context = quoted(places[0].cluster)
         raise BevelError(
             Code.USAGE,
             f"A preset cannot describe this {record.title} network: {error}.",
             remedy="Nothing was written. These commands do not need a preset: "
-            f"bevel-tui status --context {quoted(places[0].cluster)}, bevel-tui diagnose --context {quoted(places[0].cluster)}",
+            f"bevel-tui status --context {context}, bevel-tui diagnose --context {context}",
         ) from None
-    names = _name_clusters(clusters)
     try:
-        document, unknown = _build_document(kind, clusters, description, names, name)
+        document, unknown = _build_document(kind, clusters, description, name)
     except ValidationError as error:
         raise _unsupported_error(f"{format_path(tuple(e['loc']))}: {e['msg']}" for e in error.errors()) from None
     network = _validate_document(document)
@@ -185,9 +185,8 @@ def _report_releases(clusters: Sequence[ClusterContents], places: Sequence[Adopt
     sentences = [(name, f"release {name} {end}") for cluster in clusters for name, end in cluster.incomplete.items()]
     for cluster in clusters:
         for name, files in cluster.values_files.items():
-            sentences.append(
-                (name, f"values of release {name} in {', '.join(files)} of the Git repository; compare them")
-            )
+            sentence = f"values of release {name} in {', '.join(files)} of the Git repository; compare them"
+            sentences.append((name, sentence))
     return [("organizations", text) for name, text in sentences if name.rpartition("/")[0] in map(str, places)]
 
 
@@ -258,13 +257,14 @@ def _join_contexts(clusters: Sequence[ClusterContents]) -> str:
 
 
 def _build_document(
-    kind: str, clusters: Sequence[ClusterContents], description: Description, names: Mapping[str, str], name: str | None
+    kind: str, clusters: Sequence[ClusterContents], description: Description, name: str | None
 ) -> tuple[dict[str, object], list[tuple[str, str]]]:
     releases = [release for member in description.members for release in member.place.releases]
-    gateway = _find_gateway_type(releases)
+    gateway, names = _find_gateway_type(releases), _name_clusters(clusters)
     entries, unknown = _build_clusters(clusters, description, names, gateway)
     vault, vault_questions = _describe_vault(releases)
     ports = [port for member in description.members for port in member.ports.values()]
+    homes = {entry["name"]: entry for entry in entries}
     document: dict[str, object] = {
         "apiVersion": "bevel-tui/v1",
         "kind": "Network",
@@ -273,7 +273,7 @@ def _build_document(
         "gateway": {"type": gateway, **_find_port_range(ports)},
         "clusters": entries,
         "organizations": [
-            {**_build_organization(kind, member, names), **_own_domain(member, entries, names, gateway)}
+            _build_organization(kind, member, homes[names[member.place.cluster]], gateway)
             for member in description.members
         ],
         **({"vault": vault} if vault else {}),
@@ -281,9 +281,14 @@ def _build_document(
     return document, unknown + vault_questions
 
 
+def _find_commonest(texts: Iterable[str]) -> str:
+    """The most frequent text that is not empty, and the first among equals. Empty without any."""
+    return next((text for text, _ in Counter(texts).most_common() if text), "")
+
+
 def _find_gateway_type(releases: Iterable[InstalledRelease]) -> str:
-    proxies = Counter(_read_proxy(release, "provider") for release in releases)
-    return next((proxy for proxy, _ in proxies.most_common() if proxy not in ("", "none")), "none")
+    proxies = (_read_proxy(release, "provider") for release in releases)
+    return _find_commonest(proxy for proxy in proxies if proxy != "none") or "none"
 
 
 def _build_clusters(
@@ -303,28 +308,23 @@ def _build_clusters(
     return entries, unknown
 
 
-def _build_organization(kind: str, member: AdoptedMember, names: Mapping[str, str]) -> dict[str, object]:
-    record = platform(kind)
+def _build_organization(
+    kind: str, member: AdoptedMember, home: Mapping[str, object], gateway: str
+) -> dict[str, object]:
+    """`home` is the entry of its cluster, which has the domain of most hosts there."""
+    record, domain = platform(kind), _find_suffix(member.place.releases, gateway)
     conventional = member.place.namespace == f"{member.name}-{record.namespace_suffix}"
     return {
         "name": member.name,
-        "cluster": names[member.place.cluster],
+        "cluster": home["name"],
         **({} if conventional else {"namespace": member.place.namespace}),
         "state": "existing",
         **({"release_names": dict(member.names)} if member.names else {}),
         **({"release_ports": dict(member.ports)} if member.ports else {}),
         **member.more,
         **({record.roles_field: dict(member.nodes)} if record.roles(**member.nodes) != record.roles() else {}),
+        **({"domain": domain} if gateway != "none" and domain not in ("", home.get("domain")) else {}),
     }
-
-
-def _own_domain(
-    member: AdoptedMember, clusters: Iterable[Mapping[str, object]], names: Mapping[str, str], gateway: str
-) -> dict[str, str]:
-    """The organization's key `domain`, if its hosts have another domain than most others in the cluster."""
-    member_domain = _find_suffix(member.place.releases, gateway)
-    usual = next(entry.get("domain") for entry in clusters if entry["name"] == names[member.place.cluster])
-    return {"domain": member_domain} if gateway != "none" and member_domain and member_domain != usual else {}
 
 
 def _build_cluster(
@@ -347,13 +347,12 @@ def _build_cluster(
     return entry, [("existing_gateway", sentence)]
 
 
-def _find_provider(releases: Iterable[InstalledRelease]) -> str | None:
+def _find_provider(releases: Iterable[InstalledRelease]) -> str:
     """The cloud provider that most releases with volumes name. Others may have the chart's default, which has no effect
     there."""
-    named_providers = [(r, p) for r in releases if (p := r.text("global.cluster.provider")) in _PROVIDERS]
-    with_volumes = [p for r, p in named_providers if r.value("storage")]
-    counts = Counter(with_volumes or [p for _, p in named_providers])
-    return counts.most_common(1)[0][0] if counts else None
+    naming = [release for release in releases if release.text("global.cluster.provider") in _PROVIDERS]
+    with_volumes = [release for release in naming if release.value("storage")]
+    return _find_commonest(release.text("global.cluster.provider") for release in with_volumes or naming)
 
 
 def _read_proxy(release: InstalledRelease, key: str) -> str:
@@ -363,13 +362,11 @@ def _read_proxy(release: InstalledRelease, key: str) -> str:
 
 def _find_suffix(releases: Iterable[InstalledRelease], gateway: str) -> str:
     """The domain of most hosts behind the gateway. Empty without any."""
-    counts = Counter(
-        suffix.lower()
+    return _find_commonest(
+        (_read_proxy(release, "externalUrlSuffix") or _read_proxy(release, "external_url")).lower()
         for release in releases
         if _read_proxy(release, "provider") == gateway
-        and (suffix := _read_proxy(release, "externalUrlSuffix") or _read_proxy(release, "external_url"))
     )
-    return counts.most_common(1)[0][0] if counts else ""
 
 
 def _describe_vault(releases: Iterable[InstalledRelease]) -> tuple[dict[str, object] | None, list[tuple[str, str]]]:

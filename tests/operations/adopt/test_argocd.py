@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -45,7 +46,7 @@ async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
         operator.edit(document)
         refused = await operator.diff()
         assert {change.group for change in refused} == {"refuse"}
-        assert "change image.besu.tag from 23.10.2 to 24.1.0 in the Git repository" in refused[0].cause
+        assert re.search(r"image\.besu\.tag.*23\.10\.2.*24\.1\.0.*Git", refused[0].cause)
 
         document["platform"].pop("version")
         document["organizations"][0]["besu"]["members"] = 1

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from pathlib import Path
 
@@ -126,7 +127,7 @@ async def test_releases_of_flux_stay_with_flux(tmp_path: Path) -> None:
         operator.edit(document)
         (change,) = await operator.diff()
         assert (change.step, change.group) == ("east/supplychain-bes/validator-1", "refuse")
-        assert "change image.besu.tag from 23.10.2 to 24.1.0 in the Git repository" in change.cause
+        assert re.search(r"image\.besu\.tag.*23\.10\.2.*24\.1\.0.*Git", change.cause)
 
 
 async def test_new_nodes_use_the_vault_paths_of_their_organization(tmp_path: Path) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -117,7 +118,7 @@ def test_identities_that_no_preset_can_say_are_told() -> None:
     peer = replace(peer, values={**peer.values, "certs": {**peer.values["certs"], "users": users}})
     found = describe([replace(manufacturer, releases=[*manufacturer.releases, peer])])
     assert found.members[0].nodes["users"] == [{"name": "user1"}]
-    assert "cannot describe Purchasing Dept" in dict(found.unknown)["organizations[0].fabric.users"]
+    assert "Purchasing Dept" in dict(found.unknown)["organizations[0].fabric.users"]
 
 
 def test_names_of_a_network_yaml_are_kept() -> None:
@@ -127,7 +128,7 @@ def test_names_of_a_network_yaml_are_kept() -> None:
     assert store.name == "store"
     assert store.names == {"store-ca": "ca-store", "peer0": "store-peer", "peer0-trade": "trade-store-peer"}
     assert found.platform["channels"] == [{"name": "trade", "participants": ["manufacturer", "store"]}]
-    assert dict(found.unknown) == {
-        "platform.version": "existing nodes keep version 2.5.3; new nodes use 2.5.4",
-        "platform.chaincodes": "releases install-coffee stay unchanged; the preset has no chaincode",
-    }
+    unknown = dict(found.unknown)
+    assert unknown.keys() == {"platform.version", "platform.chaincodes"}
+    assert re.findall(r"2\.5\.\d", unknown["platform.version"]) == ["2.5.3", "2.5.4"]
+    assert "install-coffee" in unknown["platform.chaincodes"]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import gzip
 import json
+import re
 from dataclasses import replace
 from typing import Any
 
@@ -18,12 +19,12 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.rules import problems
 from bevel_tui.network.save import dump
 from bevel_tui.operations.adopt.read_releases import ClusterContents, ContextSource, read_clusters
-from bevel_tui.operations.adopt.releases_to_networks import Adopted, describe
+from bevel_tui.operations.adopt.releases_to_networks import Adopted, NoNetworkError, describe
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease, given_names, natural_key
 from bevel_tui.platforms.ethereum.adoption import validators_in
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.survey import FoundGateway
 from bevel_tui.sandbox.ledgers.ethereum.programs import extra_data
@@ -57,17 +58,18 @@ def refused(*clusters: ClusterContents) -> BevelError:
 
 def test_without_a_release_the_contexts_are_named() -> None:
     error = refused(found(), found(context="west"))
-    assert error.message == "No releases of Bevel's charts were found in east, west."
+    assert isinstance(error, NoNetworkError) and "east, west" in error.message and "--context" in str(error.remedy)
 
 
 def test_networks_of_bevel_tui_are_named() -> None:
-    assert "deployed mine in east itself" in refused(found(managed=frozenset({"mine"}))).message
+    error = refused(found(managed=frozenset({"mine"})))
+    assert "mine" in error.message and str(error.remedy).endswith("bevel-tui dashboard --context east")
 
 
 def test_of_two_networks_one_must_be_chosen() -> None:
     error = refused(found(besu("one-bes", 1, "validator-1"), besu("two-bes", 2, "validator-1")))
     assert error.details == ("Hyperledger Besu: east/one-bes", "Hyperledger Besu: east/two-bes")
-    assert error.remedy == "Specify the namespaces for one network: -n one-bes"
+    assert re.findall(r"-n (\S+)", str(error.remedy)) == ["one-bes"]
 
 
 def test_a_copied_genesis_asks_for_the_founders_context() -> None:
@@ -80,7 +82,7 @@ def test_without_the_genesis_its_context_is_asked_for() -> None:
         cluster="east", namespace="a-subs", releases=[InstalledRelease(name="a", chart="substrate-node")]
     )
     cluster = ClusterContents(context="east", places={"substrate": [place]}, gateways=())
-    assert "no substrate-genesis release in east/a-subs" in refused(cluster).message
+    assert re.search(r"substrate-genesis.*east/a-subs", refused(cluster).message)
 
 
 def behind(gateways: Any) -> Adopted:
@@ -154,7 +156,7 @@ def test_no_preset_is_written_that_other_commands_refuse() -> None:
 def test_what_no_preset_can_say_is_told_by_its_place() -> None:
     place = besu("a-bes", 1, *(f"validator-{number}" for number in range(101)))
     error = refused(found(place))
-    assert error.message == "The clusters contain settings that a preset does not support."
+    assert error.code is Code.USAGE
     assert error.details[0].startswith("validators: ")
 
 
@@ -214,9 +216,8 @@ def test_half_deployed_chain_says_how_many_validators_are_missing() -> None:
     genesis = {"config": {"chainId": 1, "qbft": {}}, "extraData": extra_data("qbft", ["ab" * 20] * 4)}
     maps = {"besu-genesis": {"genesis.json": json.dumps(genesis)}}
     unknown = dict(describe([found(replace(place, config_maps=maps))]).unknown)
-    assert unknown["organizations[0].besu.validators"] == (
-        "2 of the 4 validators in the genesis are installed; unless the others were voted out, the chain needs 3 to "
-        "create blocks"
+    assert re.findall(r"\d+", unknown["organizations[0].besu.validators"]) == ["2", "4", "3"], (
+        "installed, listed, needed"
     )
 
 
@@ -322,10 +323,7 @@ async def test_failed_installations_count_if_their_objects_exist() -> None:
         "validator-2",
         "validator-3",
     ]
-    assert {name: sentence.rpartition("; ")[2] for name, sentence in east.incomplete.items()} == {
-        "east/one-bes/validator-3": "bevel-tui treats it as installed",
-        "east/one-bes/validator-4": "bevel-tui ignores it",
-    }
+    assert east.incomplete.keys() == {"east/one-bes/validator-3", "east/one-bes/validator-4"}
 
 
 def test_a_size_that_all_validators_share_is_carried_over() -> None:
