@@ -32,19 +32,11 @@ class GatewayChart:
     repository: str | None = None
     oci: str | None = None
     manifest: str | None = None
-    #: path of the chart in a Bevel checkout, if the chart has another name there
-    in_bevel: str | None = None
 
 
-HAPROXY = GatewayChart(
-    "haproxy-ingress",
-    "0.14.6",
-    "Apache-2.0",
-    repository="https://haproxy-ingress.github.io/charts",
-    in_bevel="platforms/shared/charts/haproxy-ingress/haproxy-ingress-0.14.6.tgz",
-)
+HAPROXY = GatewayChart("haproxy-ingress", "0.14.6", "Apache-2.0", repository="https://haproxy-ingress.github.io/charts")
 #: for networks with the current defaults
-CURRENT_HAPROXY = replace(HAPROXY, version="0.16.1", in_bevel=None)
+CURRENT_HAPROXY = replace(HAPROXY, version="0.16.1")
 EMISSARY_CRDS = GatewayChart("emissary-crds-chart", "4.1.0", "Apache-2.0", oci="oci://ghcr.io/emissary-ingress")
 EMISSARY = GatewayChart("emissary-ingress", "4.1.0", "Apache-2.0", oci="oci://ghcr.io/emissary-ingress")
 EDGE_STACK_CRDS = GatewayChart(

@@ -126,4 +126,5 @@ def test_a_controller_that_needs_a_policy_is_reported_without_one() -> None:
     }
     facts = ExternalDnsFacts("east.example.com", "gw/edge", find_controllers([deployment]), may_list=True)
     verdict = judge(facts)
-    assert verdict.status == "failed" and "policy (not set; 0.22 requires a policy)" in " ".join(verdict.evidence)
+    assert verdict.status == "failed"
+    assert any("policy" in line and "0.22" in line for line in verdict.evidence)

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.gateways.chart_versions import CHARTS, CURRENT_HAPROXY, HAPROXY
+from bevel_tui.gateways.chart_versions import CURRENT_HAPROXY, HAPROXY
 from bevel_tui.gateways.registry import gateway
 from bevel_tui.records.steps import ReleaseStep
 from tests.gateways.networks import endpoint, network_of
@@ -38,9 +38,8 @@ def chart_of(name: str) -> Path:
     folder, root = os.environ.get("BEVEL_TUI_GATEWAY_CHARTS"), os.environ.get("BEVEL_CHARTS")
     if folder and (Path(folder) / name).is_dir():
         return Path(folder) / name
-    bundled = CHARTS[name].in_bevel
-    if root and bundled:
-        return Path(root) / bundled
+    if root and name == HAPROXY.name:  # Bevel bundles this chart
+        return Path(root) / f"platforms/shared/charts/{name}/{name}-{HAPROXY.version}.tgz"
     pytest.skip(f"chart {name} is in neither BEVEL_TUI_GATEWAY_CHARTS nor BEVEL_CHARTS")
 
 

@@ -20,6 +20,7 @@ from cryptography.hazmat.primitives import hashes
 from bevel_tui.platforms.common.renewal import signing_job, wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.certificates import certificates_in, with_certificate
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.script_job import ScriptJob
 from tests.reachability.realdns import free_port
 
 _CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "bevel-tui-tests" / "mongodb"
@@ -52,9 +53,9 @@ def secret(tmp_path_factory: pytest.TempPathFactory) -> dict[str, bytes]:
     return {name: base64.b64encode(value) for name, value in found.items()}
 
 
-def script(folder: Path, job: dict[str, object]) -> list[str]:
+def script(folder: Path, job: ScriptJob) -> list[str]:
     """The log of a Job's script. Its files are in `folder`."""
-    (container,) = job["spec"]["template"]["spec"]["containers"]  # type: ignore[index]
+    (container,) = job.build("job", "org", {}, "image", {})["spec"]["template"]["spec"]["containers"]
     shell, option, text, name = container["command"]
     text = text.replace("/tmp/", f"{folder}/").replace("/keys/", f"{folder}/")
     environment = {"PATH": os.environ["PATH"], **{one["name"]: one["value"] for one in container["env"]}}
@@ -68,8 +69,8 @@ def renewed(folder: Path, secret: dict[str, bytes], *, ends: datetime) -> dict[s
     wanted = LongerCertificate(certificates_in(secret["mongodb.pem"]), ends, begins=begins)
     (folder / "services-certs").mkdir(exist_ok=True)
     (folder / "services-certs" / "mongodb.pem").write_bytes(secret["mongodb.pem"])
-    to_sign = signing_job.SigningRequest("services-certs", "mongodb.pem", wanted.to_sign, wanted.digest)
-    signatures, refused = signing_job.read(script(folder, signing_job.job("sign", "org", {}, "image", [to_sign])))
+    job = signing_job.build_job("services-certs", "mongodb.pem", [wanted])
+    signatures, refused = signing_job.read_signatures(script(folder, job))
     assert not refused
     new = wanted.signed(signatures[0])
     return {name: with_certificate(value, new) for name, value in secret.items()}
@@ -99,9 +100,7 @@ def test_mongod_shows_the_renewed_certificate(tmp_path: Path, secret: dict[str, 
     pem = certificates_in(new["mongodb.pem"])
     fingerprint = x509.load_pem_x509_certificate(pem).fingerprint(hashes.SHA256()).hex()
     with mongod(tmp_path, new) as (port, _):
-        job = wait_for_certificate_job.job(
-            "shown", "org", {}, "image", server=f"127.0.0.1:{port}", fingerprint=fingerprint
-        )
+        job = wait_for_certificate_job.build_job(f"127.0.0.1:{port}", fingerprint)
         assert wait_for_certificate_job.read_refusal(script(tmp_path, job)) is None
         # clients trust the entry mongoCA.crt
         context = ssl.create_default_context(cafile=str(tmp_path / "mongoCA.crt"))

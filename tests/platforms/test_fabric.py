@@ -10,9 +10,10 @@ from bevel_tui.network.load import load
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.steps.release_digests import expected_digest
+from bevel_tui.platforms.common.organizations import read_subject
 from bevel_tui.platforms.common.step_ids import dns_step_id
+from bevel_tui.platforms.fabric.steps.organizations import ca_subject
 from bevel_tui.platforms.fabric.steps.planner import steps
-from bevel_tui.platforms.fabric.steps.subjects import ca_subject, subject_of
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, SecretValue
 from tests.platforms.networks import REGISTRY, VAULT, besu, fabric
 
@@ -237,7 +238,7 @@ def test_open_organizations_keep_ca_passwords_in_values() -> None:
 def test_subjects(subject: str | None, component: str, ca: str) -> None:
     """One form for certificate requests, another for openssl, where a slash begins a new part."""
     organization = Organization(name="acme", cluster="east", subject=subject)
-    assert (subject_of(organization), ca_subject(organization)) == (component, ca)
+    assert (read_subject(organization), ca_subject(organization)) == (component, ca)
 
 
 def test_cli_stands_beside_the_last_peer() -> None:

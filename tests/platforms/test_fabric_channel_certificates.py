@@ -12,7 +12,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
-from bevel_tui.platforms.fabric.renewal.renewal_channels import changeable_channels, job, read
+from bevel_tui.platforms.fabric.renewal.renewal_channels import build_ledger_job, changeable_channels, read_ledger
 
 pytestmark = pytest.mark.skipif(not shutil.which("jq"), reason="no jq; run: apt-get install jq")
 NETWORK = api.load("fabric-two-clusters")
@@ -31,10 +31,9 @@ def msp(name: str, ca: str) -> dict[str, Any]:
 
 
 def changed(change: CertificateChange, config: dict[str, Any]) -> dict[str, Any]:
-    body = job("name", "space", {}, NETWORK, FIRST, change)
-    assert body is not None
-    listed = body["spec"]["template"]["spec"]["containers"][0]["env"]
-    env = {one["name"]: one["value"] for one in listed}
+    job = build_ledger_job(NETWORK, FIRST, change)
+    assert job is not None
+    env = job.environment
     arguments = ["--arg", "msp", env["CORE_PEER_LOCALMSPID"], "--arg", "old", env["OLD"], "--arg", "new", env["NEW"]]
     arguments += ["--argjson", "lists", '[["first", "second"]]']
     done = subprocess.run(
@@ -86,6 +85,6 @@ def test_the_log_names_channels_that_did_not_take_the_change() -> None:
         "bevel-tui: channel b failed Error: no leader",
         "bevel-tui: channel c unknown ",
     ]
-    found = read([*lines, "bevel-tui: end"])
+    found = read_ledger([*lines, "bevel-tui: end"])
     assert {name: done for name, (done, _) in found.items()} == {"a": True, "b": False, "c": False}
     assert found["b"][1] == "Error: no leader"

@@ -19,8 +19,7 @@ from bevel_tui.network.load import load
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess, PodUnavailable
 from bevel_tui.platforms.fabric.ledger import ledger_reader
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import BlockParts, parse_line
-from bevel_tui.platforms.fabric.ledger.ledger_heights import Heights, list_nodes
-from bevel_tui.platforms.fabric.ledger.ledger_reader import group_channels, names_by_msp
+from bevel_tui.platforms.fabric.ledger.ledger_reader import Heights, group_channels, list_nodes, names_by_msp
 from bevel_tui.platforms.fabric.ledger.ledger_script import find_command, follow_command
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -199,8 +198,8 @@ def test_heights_are_told_when_they_change() -> None:
     (peer,) = heights.read_metrics(nodes["peer0"], metrics)
     assert (peer.height, peer.role, peer.problem) == (7, "", "")
     assert not list(heights.read_metrics(nodes["peer0"], metrics))
-    (silent,) = heights.read_silence(nodes["peer0"], "it does not answer")
-    assert (silent.height, silent.problem) == (7, "it does not answer")
+    (silent,) = heights.read_silence(nodes["peer0"], "timeout")
+    assert (silent.height, silent.problem) == (7, "timeout")
     (reading,) = heights.read_block(nodes["peer0"], "allchannel", 8)
     assert (reading.height, reading.problem) == (8, "")
 
@@ -228,9 +227,8 @@ async def test_refused_pods_are_told_beside_the_heights() -> None:
     target = Target("peer0-ops", 1, "127.0.0.1", Dialer(), 1.0)
     endpoint: Any = SimpleNamespace(service="peer0.supplychain-net:9443")
     items = [item async for item in ledger_reader.follow(VIEW.network, Refusing(NodeAccess(endpoint, target)), query)]
-    problems = {(item.organization, item.problem) for item in items if isinstance(item, NodeHeight)}
-    assert ("supplychain", "its blocks cannot be read: no pods here") in problems
-    assert ("carrier", "its blocks cannot be read: no pods here") in problems
+    heights = [item for item in items if isinstance(item, NodeHeight)]
+    assert {height.organization for height in heights if "no pods here" in height.problem} == {"supplychain", "carrier"}
 
 
 async def test_no_node_lags_because_the_pod_started_later():

@@ -37,9 +37,8 @@ def check_orderer(folder, pod_address, channels_with_leader, *, pod_patience):
     for name, text in (("curl", CURL), ("openssl", OPENSSL)):
         (folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (folder / name).chmod(0o755)
-    job = renewal_job.job(
-        "job", "net", {}, "image", [RenewedNode("orderer1", "orderer1.net", 7050, "ab", False, pod_address)]
-    )
+    node = RenewedNode("orderer1", "orderer1.net", 7050, "ab", False, pod_address)
+    job = renewal_job.build_renewal_job("net", [node], "").build("job", "net", {}, "image", {})
     (container,) = job["spec"]["template"]["spec"]["containers"]
     command = [word.replace("/tmp/", "./") for word in (*container["command"], *container["args"])]
     environment = {entry["name"]: entry["value"] for entry in container["env"]}
@@ -51,5 +50,5 @@ def check_orderer(folder, pod_address, channels_with_leader, *, pod_patience):
     log = subprocess.run(
         command, cwd=folder, env=environment, capture_output=True, text=True, check=True, timeout=60
     ).stdout
-    assert renewal_job.read(log.splitlines()).nodes == {"orderer1": ("well", ())}
+    assert renewal_job.read_results(log.splitlines()).nodes == {"orderer1": ("well", ())}
     return (folder / "connected").read_text().strip()

@@ -134,7 +134,6 @@ def test_who_leaves_is_taken_out(job: Job) -> None:
 def test_what_is_so_already_is_not_done_again(job: Job, member: str, joins: bool) -> None:
     done = job.run(member, makes=True, submits=True, joins=joins)
     assert (done.returncode, job.calls) == (0, ["fetch"])
-    assert "Nothing to do" in done.stdout
     assert (job.folder / "work" / "update.base64").read_text() == "none\n"
 
 

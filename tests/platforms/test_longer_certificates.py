@@ -11,7 +11,7 @@ import pytest
 from cryptography import x509
 
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
-from bevel_tui.platforms.common.renewal.signing_job import SigningRequest, job, read
+from bevel_tui.platforms.common.renewal.signing_job import build_job, read_signatures
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
     issue_certificate,
@@ -26,14 +26,14 @@ ENDS = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1000)
 
 def signatures(folder: Path, wanted: LongerCertificate, key: bytes) -> dict[int, bytes]:
     """What the Job's own script logs, with the key where its pod has it."""
-    body = job("name", "org", {}, "image", [SigningRequest("secret", "tls.key", wanted.to_sign, wanted.digest)])
+    body = build_job("secret", "tls.key", [wanted]).build("name", "org", {}, "image", {})
     (container,) = body["spec"]["template"]["spec"]["containers"]
     (folder / "secret").mkdir()
     (folder / "secret" / "tls.key").write_bytes(key)
     shell, option, script, name = container["command"]
     script = script.replace("/keys/", f"{folder}/").replace("/tmp/error", f"{folder}/error")
     done = subprocess.run([shell, option, script, name, *container["args"]], capture_output=True, text=True, check=True)
-    found, refused = read(done.stdout.splitlines())
+    found, refused = read_signatures(done.stdout.splitlines())
     assert not refused
     return found
 

@@ -54,6 +54,11 @@ class SavedVolume:
         """The name of the PersistentVolumeClaim."""
         return str(self.claim["metadata"]["name"])
 
+    @property
+    def namespace(self) -> str:
+        """The namespace of the PersistentVolumeClaim."""
+        return str(self.claim["metadata"]["namespace"])
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Backup:
@@ -173,9 +178,13 @@ def write_new(path: Path, content: bytes) -> Path:
                 return candidate
     except OSError as error:
         partial.unlink(missing_ok=True)
-        message = f"{path} cannot be written: {error.strerror}."
-        raise BevelError(Code.USAGE, message, remedy="Name another folder.") from None
+        raise unwritable_error(path, error.strerror) from None
     raise AssertionError("a count has no end")
+
+
+def unwritable_error(path: Path, reason: str | None) -> BevelError:
+    """The error for a file of a backup that cannot be created."""
+    return BevelError(Code.USAGE, f"{path} cannot be written: {reason}.", remedy="Name another folder.")
 
 
 def rename_new(path: Path, wanted: Path) -> bool:

@@ -29,7 +29,8 @@ from bevel_tui.operations.backup.decide.decide_restore import (
     list_namespaces,
     read_deployed_network,
 )
-from bevel_tui.plan.running.running import Running
+from bevel_tui.operations.connections import read_object
+from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED
 from bevel_tui.records.objects import KubeObject, Object
@@ -71,7 +72,11 @@ async def restore(
 
 async def execute(proposal: RestoreProposal, access: ConnectedCluster, backup: Backup, vault: str | None) -> int:
     """Create the missing objects and Vault's secrets, and return their number. Raises BevelError and ApiError."""
-    written = await _restore_into_vault(backup, vault)
+    written = 0
+    if backup.vault:
+        network = read_deployed_network(backup)
+        organization = find_organization(network, backup.organization)
+        written = await vault_secrets.write(network, organization, backup.vault, vault)
     with proposal.permit.use(backup.organization, access.context):
         created = [
             await create_missing(access.client, _mark_restored(KubeObject(obj), backup)) for obj in proposal.missing
@@ -85,8 +90,7 @@ async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
     """Wait until a namespace of the backup is gone if it is being deleted. Raises BevelError and ApiError."""
     for name in list_namespaces(backup):
         ref = ObjectRef("v1", "Namespace", name)
-        namespace = KubeObject(await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref)))
-        if not namespace.is_being_deleted:
+        if not (await read_object(access, ref)).is_being_deleted:
             continue
         try:
             async with asyncio.timeout(_DELETION):
@@ -109,14 +113,6 @@ async def _read_former_nodes(backup: Backup, context: str, kubeconfig: str | Non
     return FormerNodes()
 
 
-async def _restore_into_vault(backup: Backup, address: str | None) -> int:
-    if not backup.vault:
-        return 0
-    network = read_deployed_network(backup)
-    org = next(organization for organization in network.organizations if organization.name == backup.organization)
-    return await vault_secrets.write(network, org, backup.vault, address)
-
-
 def find_saved_kubeconfig(backup: Backup) -> str | None:
     """The kubeconfig of the backup's cluster, if the preset gave it one of its own and this machine has that file.
 
@@ -124,12 +120,9 @@ def find_saved_kubeconfig(backup: Backup) -> str | None:
     """
     with contextlib.suppress(BevelError, OSError):
         for cluster in read_deployed_network(backup).clusters:
-            if (
-                cluster.name == backup.cluster
-                and cluster.kubeconfig
-                and Path(cluster.kubeconfig).expanduser().is_file()
-            ):
-                return cluster.kubeconfig
+            path = cluster.kubeconfig
+            if cluster.name == backup.cluster and path and Path(path).expanduser().is_file():
+                return path
     return None
 
 

@@ -16,7 +16,6 @@ from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.network.model import Network
-from bevel_tui.operations.backup import volume_snapshots
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
 from bevel_tui.operations.backup.decide.decide_restored_volumes import (
@@ -26,17 +25,20 @@ from bevel_tui.operations.backup.decide.decide_restored_volumes import (
 )
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt
 from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
+from bevel_tui.operations.backup.volume_snapshots import claim_from, import_snapshot
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef, SecretStep
 from bevel_tui.tasks import gather_all
 
 
 @dataclass(frozen=True, slots=True)
-class _BackupSource:
-    """A backup with the folder of its files and the private keys that decrypt them."""
+class _VolumeRestore:
+    """The target cluster, and a backup with the folder of its files and the private keys that decrypt them."""
 
+    access: ConnectedCluster
+    network: Network
     backup: Backup
     folder: Path
     keys: Sequence[bytes]
@@ -78,39 +80,37 @@ async def restore(
         hold_network_leases({backup.cluster: access.client}, network.name, lost=lambda why: None),
     ):
         proposal = await evaluate_in(access, partial(decide_restored_volumes, backup, network, storage_class))
-        await execute(proposal, access, network, _BackupSource(backup, folder, keys, tell))
+        await execute(proposal, _VolumeRestore(access, network, backup, folder, keys, tell))
     return len(proposal.missing)
 
 
-async def execute(proposal: RestoredVolumes, access: ConnectedCluster, network: Network, source: _BackupSource) -> None:
+async def execute(proposal: RestoredVolumes, run: _VolumeRestore) -> None:
     """Create and fill the missing volumes. The caller holds the Lease. Raises BevelError and ApiError."""
+    client = run.access.client
     for note in proposal.notes:
-        source.tell(note)
+        run.tell(note)
     for step in proposal.pull_secrets:
-        await _create_pull_secret(access, network, step)
+        await create_missing(client, _build_pull_secret(run.network, step))
     for temporary_class in proposal.temporary_classes:
-        await create_missing(access.client, temporary_class)
-    await _restore_volumes(access, network, source, proposal.missing)
+        await create_missing(client, temporary_class)
+    await _restore_volumes(run, proposal.missing)
     for temporary_class in proposal.temporary_classes:  # after an error, they stay for the next restore
         with contextlib.suppress(ApiError):  # the deployment then uses the class as it is
-            await access.client.delete(KubeObject(temporary_class).ref)
+            await client.delete(KubeObject(temporary_class).ref)
 
 
-async def _restore_volumes(
-    access: ConnectedCluster, network: Network, source: _BackupSource, missing: Sequence[SavedVolume]
-) -> None:
-    for namespace in {_namespace_of(volume) for volume in missing}:
-        await delete_leftover_pods(access, namespace, network.name)
+async def _restore_volumes(run: _VolumeRestore, missing: Sequence[SavedVolume]) -> None:
+    for namespace in {volume.namespace for volume in missing}:
+        await delete_leftover_pods(run.access, namespace, run.network.name)
     # create all claims first, because they show a deployment that volumes are not filled yet
     for volume in missing:
-        await _create_claim(access, volume)
-    available, lost = await _import_snapshots(access, network, source, missing)
+        await create_missing(run.access.client, _build_claim(volume))
+    available, lost = await _import_snapshots(run, missing)
     places = asyncio.Semaphore(CONCURRENT_PODS)
 
     async def fill_release(release: str) -> None:
         async with places:
-            of_release = [volume for volume in available if volume.release == release]
-            await _fill_volumes(access, network, source, of_release)
+            await _fill_volumes(run, [volume for volume in available if volume.release == release])
 
     await gather_all(fill_release(release) for release in dict.fromkeys(volume.release for volume in available))
     if lost:  # only now, so that the other volumes are complete
@@ -118,78 +118,57 @@ async def _restore_volumes(
 
 
 async def _import_snapshots(
-    access: ConnectedCluster, network: Network, source: _BackupSource, volumes: Sequence[SavedVolume]
+    run: _VolumeRestore, volumes: Sequence[SavedVolume]
 ) -> tuple[list[SavedVolume], list[BevelError]]:
     """Return the volumes whose content is available, and the errors of the others."""
     available, lost = [volume for volume in volumes if not volume.snapshot], []
     for volume in volumes:
-        if not volume.snapshot:
-            continue
-        source.tell(f"{volume.name}: waiting for its snapshot")
-        try:
-            await volume_snapshots.import_snapshot(
-                access, _namespace_of(volume), volume.snapshot, network_labels(network.name)
-            )
-        except BevelError as error:
-            lost.append(error)
-        else:
-            available.append(volume)
+        if volume.snapshot:
+            run.tell(f"{volume.name}: waiting for its snapshot")
+            try:
+                await import_snapshot(run.access, volume.namespace, volume.snapshot, network_labels(run.network.name))
+                available.append(volume)
+            except BevelError as error:
+                lost.append(error)
     return available, lost
 
 
-async def _create_claim(access: ConnectedCluster, volume: SavedVolume) -> None:
-    claim = KubeObject(volume_snapshots.claim_from(volume.claim, volume.snapshot) if volume.snapshot else volume.claim)
-    labels = {**claim.labels, UNFINISHED: "unfinished"}
-    await create_missing(access.client, {**claim, "metadata": {**claim.meta, "labels": labels}})
+def _build_claim(volume: SavedVolume) -> Object:
+    claim = KubeObject(claim_from(volume.claim, volume.snapshot) if volume.snapshot else volume.claim)
+    return {**claim, "metadata": {**claim.meta, "labels": {**claim.labels, UNFINISHED: "unfinished"}}}
 
 
-async def _mark_complete(access: ConnectedCluster, volume: SavedVolume, backup: Backup) -> None:
-    """Show that a volume has its content."""
-    ref = ObjectRef("v1", "PersistentVolumeClaim", volume.name, _namespace_of(volume))
-    meta = {"labels": {UNFINISHED: None}, "annotations": {RESTORED: backup.taken}}
-    await access.client.patch(ref, {"metadata": meta})
-
-
-def _namespace_of(volume: SavedVolume) -> str:
-    return str(volume.claim["metadata"]["namespace"])
-
-
-async def _fill_volumes(
-    access: ConnectedCluster, network: Network, source: _BackupSource, volumes: Sequence[SavedVolume]
-) -> None:
+async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> None:
     """Fill the volumes of one release. The pod that mounts them also lets the driver create those from snapshots."""
-    async with run_volume_pod(
-        access, network, _namespace_of(volumes[0]), [volume.name for volume in volumes], {}
-    ) as pod:
+    namespace, claims = volumes[0].namespace, [volume.name for volume in volumes]
+    completion = {"metadata": {"labels": {UNFINISHED: None}, "annotations": {RESTORED: run.backup.taken}}}
+    async with run_volume_pod(run.access, run.network, namespace, claims, {}) as pod:
         for volume in volumes:
             if not volume.snapshot:
-                source.tell(f"{volume.name}: filling it")
+                run.tell(f"{volume.name}: filling it")
                 async with pod.fill(volume.name, volume.size) as stream:
-                    await decrypt(source.folder / volume.file, source.keys, stream.write)
+                    await decrypt(run.folder / volume.file, run.keys, stream.write)
                     await stream.read()
-            await _mark_complete(access, volume, source.backup)
+            ref = ObjectRef("v1", "PersistentVolumeClaim", volume.name, volume.namespace)
+            await run.access.client.patch(ref, completion)
 
 
-async def _create_pull_secret(access: ConnectedCluster, network: Network, step: SecretStep) -> None:
+def _build_pull_secret(network: Network, step: SecretStep) -> Object:
     meta = {"name": step.name, "namespace": step.namespace, "labels": network_labels(network.name)}
     data = Secrets.resolve([step]).data(step)
-    await create_missing(
-        access.client, {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": step.secret_type, "data": data}
-    )
+    return {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": step.secret_type, "data": data}
 
 
 def _verify_files(backup: Backup, folder: Path) -> None:
     """Check that each file exists and belongs to this backup. Raises BevelError that names all others."""
     wrong = []
-    for volume in backup.volumes:
-        if not volume.snapshot:
-            try:
-                if compute_digest(folder / volume.file) != volume.digest:
-                    wrong.append(f"{folder / volume.file} is corrupted or belongs to another backup")
-            except OSError as error:
-                wrong.append(
-                    f"{folder / volume.file}, which contains volume {volume.name}, cannot be read: {error.strerror}"
-                )
+    for volume in (volume for volume in backup.volumes if not volume.snapshot):
+        path = folder / volume.file
+        try:
+            if compute_digest(path) != volume.digest:
+                wrong.append(f"{path} is corrupted or belongs to another backup")
+        except OSError as error:
+            wrong.append(f"{path}, which contains volume {volume.name}, cannot be read: {error.strerror}")
     if wrong:
         raise BevelError(
             Code.USAGE,

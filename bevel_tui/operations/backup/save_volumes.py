@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
+from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import StartedByOthers, run_while_stopped, start_node, wait_until_working
@@ -18,13 +18,20 @@ from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
-from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, file_stem, rename_new
-from bevel_tui.operations.backup.decide.decide_volumes import Method, NodeCopy, VolumeProposal, decide_volumes
-from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode, advise_pause
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, file_stem, rename_new, unwritable_error
+from bevel_tui.operations.backup.decide.decide_volumes import (
+    Method,
+    NodeCopy,
+    VolumeNode,
+    VolumeProposal,
+    advise_pause,
+    decide_volumes,
+)
 from bevel_tui.operations.backup.volume_encryption import encrypt
 from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
+from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.plan.running.node_roles import find_endorser
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import find_organization, namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
@@ -55,6 +62,8 @@ class _SavedVolumes:
     """The volumes that were saved for the backup of one organization. After an error there are none."""
 
     backup: Backup
+    cluster: str
+    namespace: str
     volumes: list[SavedVolume] = field(default_factory=list)
     error: BevelError | None = None
 
@@ -69,6 +78,26 @@ class _SavedVolumes:
             if error.code is Code.USAGE:
                 raise
             self.error = error
+
+    @property
+    def snapshot_names(self) -> list[str]:
+        return [volume.snapshot["name"] for volume in self.volumes if volume.snapshot]
+
+    async def wait_for_snapshots(self, access: ConnectedCluster, tell: ReportProgress) -> None:
+        """Wait until the snapshots among the volumes are stored, and give the volumes their handles."""
+        if names := self.snapshot_names:
+            tell(f"waiting for the provider to store the snapshots ({len(names)})")
+            stored = dict(
+                zip(names, await volume_snapshots.wait_until_stored(access, self.namespace, names), strict=True)
+            )
+            self.volumes = [replace(v, snapshot=stored[v.snapshot["name"]]) if v.snapshot else v for v in self.volumes]
+
+    async def delete(self, access: ConnectedCluster, folder: Path) -> None:
+        for volume in self.volumes:
+            if volume.file:
+                _partial_path(folder, volume.file).unlink(missing_ok=True)
+        await volume_snapshots.delete_snapshots(access, self.namespace, self.snapshot_names)
+        self.volumes = []
 
 
 async def save(
@@ -90,39 +119,31 @@ async def save(
     `on_failure` gets the errors of single organizations; other errors are raised (BevelError). After any error, the files
     of the affected organizations are deleted and the nodes are started again.
     """
-    results = {backup.organization: _SavedVolumes(backup) for backup in backups}
-    own_organizations = [org for org in network.organizations if org.managed]
-    clusters, unreachable = await connect_some(network, {org.cluster for org in own_organizations}, kubeconfig)
-    homes = {
-        org.name: (clusters[org.cluster], namespace_of(network, org))
-        for org in own_organizations
-        if org.cluster in clusters
-    }
-    for result in results.values():
-        result.error = unreachable.get(result.backup.cluster)
-    is_finished = False
-    try:
-        if any(result.error is None for result in results.values()):
-            rule = partial(decide_volumes, organizations=results.keys(), method=method, releases=releases)
-            stop_signal = StopSignal()
-            async with NetworkOperation(network, clusters).hold(rule, stop_signal) as proposal:
-                settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
-                await execute(settings, proposal, homes, results)
-        await _finish_organizations(results, homes, tell, on_failure)
-        is_finished = True
-    except ApiError as error:
-        raise cluster_error(None, error) from None
-    finally:
-        for name, result in results.items():
-            if result.volumes and (result.error is not None or not is_finished):
-                await _delete_saved_volumes(result, *homes[name], folder)
-        await close_connections(clusters.values())
+    async with open_reachable_clusters(network, kubeconfig) as (clusters, unreachable):
+        results = {}
+        for backup in backups:
+            org, error = find_organization(network, backup.organization), unreachable.get(backup.cluster)
+            results[org.name] = _SavedVolumes(backup, org.cluster, namespace_of(network, org), error=error)
+        is_finished = False
+        try:
+            if any(result.error is None for result in results.values()):
+                rule = partial(decide_volumes, organizations=results.keys(), method=method, releases=releases)
+                stop_signal = StopSignal()
+                async with NetworkOperation(network, clusters).hold(rule, stop_signal) as proposal:
+                    settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
+                    await execute(settings, proposal, results)
+            await _finish_organizations(results, clusters, tell, on_failure)
+            is_finished = True
+        finally:
+            for result in results.values():
+                if result.volumes and (result.error is not None or not is_finished):
+                    await result.delete(clusters[result.cluster], folder)
     return tuple(replace(result.backup, volumes=tuple(result.volumes)) for result in results.values())
 
 
 async def _finish_organizations(
     results: Mapping[str, _SavedVolumes],
-    homes: Mapping[str, tuple[ConnectedCluster, str]],
+    clusters: Mapping[str, ConnectedCluster],
     tell: ReportProgress,
     on_failure: Callable[[str, BevelError], None] | None,
 ) -> None:
@@ -130,25 +151,20 @@ async def _finish_organizations(
     for name, result in results.items():
         if result.error is None:
             with result.record_error():
-                result.volumes = await _wait_for_snapshots(result.volumes, *homes[name], tell)
+                await result.wait_for_snapshots(clusters[result.cluster], tell)
         if result.error is not None:
             if on_failure is None:
                 raise result.error
             on_failure(name, result.error)
 
 
-async def execute(
-    settings: _SaveSettings,
-    proposal: VolumeProposal,
-    homes: Mapping[str, tuple[ConnectedCluster, str]],
-    results: Mapping[str, _SavedVolumes],
-) -> None:
-    """Stop each node in its turn, save its volumes, and fill `results`. `homes` has each organization's cluster and namespace."""
+async def execute(settings: _SaveSettings, proposal: VolumeProposal, results: Mapping[str, _SavedVolumes]) -> None:
+    """Stop each node in its turn, save its volumes, and fill `results`, which are by organization."""
     for name, result in results.items():
         result.error = result.error or proposal.failures.get(name)
         if result.error is None:
             with result.record_error():
-                await delete_leftover_pods(*homes[name], settings.network.name)
+                await delete_leftover_pods(settings.clusters[result.cluster], result.namespace, settings.network.name)
     await _start_left_nodes(settings, [node for node in proposal.nodes if node.is_left_stopped])
     copies = {copy.node.id: copy for copy in proposal.copies}
     stops = NodeStops(settings.network, proposal.steps, settings.clusters)
@@ -192,29 +208,15 @@ async def plan_rounds(
     return peer_lanes, [*(lane for lane in lanes if lane not in peer_lanes), *other_lanes.values()]
 
 
-async def _delete_saved_volumes(result: _SavedVolumes, access: ConnectedCluster, namespace: str, folder: Path) -> None:
-    volumes, result.volumes = result.volumes, []
-    for volume in volumes:
-        if volume.file:
-            _partial_path(folder, volume.file).unlink(missing_ok=True)
-    if snapshot_names := [volume.snapshot["name"] for volume in volumes if volume.snapshot]:
-        await volume_snapshots.delete_snapshots(access, namespace, snapshot_names)
-
-
 def publish(folder: Path, volumes: Iterable[SavedVolume]) -> None:
     """Rename the complete files of `save` to their final names. Existing files are not replaced. Raises
     BevelError(usage)."""
-    for volume in volumes:
-        if volume.file:
-            try:
-                problem = (
-                    "" if rename_new(_partial_path(folder, volume.file), folder / volume.file) else "It exists already"
-                )
-            except OSError as error:
-                problem = str(error.strerror)
-            if problem:
-                message = f"{folder / volume.file} cannot be written: {problem}."
-                raise BevelError(Code.USAGE, message, remedy="Name another folder.")
+    for name in (volume.file for volume in volumes if volume.file):
+        try:
+            if not rename_new(_partial_path(folder, name), folder / name):
+                raise unwritable_error(folder / name, "It exists already")
+        except OSError as error:
+            raise unwritable_error(folder / name, error.strerror) from None
 
 
 def _partial_path(folder: Path, name: str) -> Path:
@@ -225,21 +227,17 @@ async def _save_node(
     settings: _SaveSettings, copy: NodeCopy, everywhere: Sequence[VolumeNode], stops: NodeStops, result: _SavedVolumes
 ) -> None:
     """Add the volumes of one node to `result`. Snapshots are taken, but may not be stored yet."""
-    node, volumes, kinds = copy.node, copy.volumes, copy.snapshot_classes
+    node = copy.node
     is_ambiguous = sum(other_node.release == node.release for other_node in everywhere) > 1
     name = f"{node.release} of {node.organization}" if is_ambiguous else node.release
     if ledger_node := stops.find_node(node.id):
         async for report in stops.wait_for_turn(ledger_node, settings.stop_signal.check):
             settings.tell(report.text)
     settings.stop_signal.check()
-    settings.tell(f"{name}: stopping it to {'copy' if kinds is None else 'take snapshots of'} its volumes")
+    verb, work = ("take snapshots of", _take_snapshots) if copy.snapshot_classes else ("copy", _copy_volumes)
+    settings.tell(f"{name}: stopping it to {verb} its volumes")
     try:
-        if kinds is None:
-            await run_while_stopped(settings.find_pods(node), partial(_copy_volumes, settings, node, volumes, result))
-        else:
-            await run_while_stopped(
-                settings.find_pods(node), partial(_take_snapshots, settings, node, volumes, kinds, result)
-            )
+        await run_while_stopped(settings.find_pods(node), partial(work, settings, copy, result))
     except StartedByOthers as pod:
         raise BevelError(
             Code.STEP_FAILED,
@@ -251,13 +249,10 @@ async def _save_node(
     settings.tell(f"{name}: it runs again")
 
 
-async def _copy_volumes(
-    settings: _SaveSettings, node: VolumeNode, volumes: Mapping[str, SavedVolume], result: _SavedVolumes
-) -> None:
-    async with run_volume_pod(
-        settings.clusters[node.cluster], settings.network, node.namespace, node.claims, node.pod_spec
-    ) as pod:
-        for claim, volume in volumes.items():
+async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
+    node, access = copy.node, settings.clusters[copy.node.cluster]
+    async with run_volume_pod(access, settings.network, node.namespace, node.claims, node.pod_spec) as pod:
+        for claim, volume in copy.volumes.items():
             name = f"{file_stem(result.backup)}.{claim}.tar.gz.age"
             async with pod.archive(claim) as stream:
                 written = await encrypt(stream.read, _partial_path(settings.folder, name), settings.recipients)
@@ -265,32 +260,11 @@ async def _copy_volumes(
                 result.volumes.append(replace(volume, file=name, size=written.size, digest=written.digest))
 
 
-async def _take_snapshots(
-    settings: _SaveSettings,
-    node: VolumeNode,
-    volumes: Mapping[str, SavedVolume],
-    kinds: Mapping[str, str],
-    result: _SavedVolumes,
-) -> None:
+async def _take_snapshots(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
+    access, labels = settings.clusters[copy.node.cluster], network_labels(settings.network.name)
     time_digits = "".join(letter for letter in result.backup.taken if letter.isdigit())
     names = await volume_snapshots.take_snapshots(
-        settings.clusters[node.cluster], node.namespace, kinds, time_digits, network_labels(settings.network.name)
+        access, copy.node.namespace, copy.snapshot_classes, time_digits, labels
     )
-    for volume, name in zip(volumes.values(), names, strict=True):
+    for volume, name in zip(copy.volumes.values(), names, strict=True):
         result.volumes.append(replace(volume, snapshot={"name": name}))
-
-
-async def _wait_for_snapshots(
-    volumes: Sequence[SavedVolume], access: ConnectedCluster, namespace: str, tell: ReportProgress
-) -> list[SavedVolume]:
-    """Wait until the snapshots among the volumes are stored, and return the volumes with their handles."""
-    names = [volume.snapshot["name"] for volume in volumes if volume.snapshot]
-    if names:
-        tell(f"waiting for the provider to store the snapshots ({len(names)})")
-    stored_snapshots = {
-        snapshot["name"]: snapshot for snapshot in await volume_snapshots.wait_until_stored(access, namespace, names)
-    }
-    return [
-        replace(volume, snapshot=stored_snapshots[volume.snapshot["name"]]) if volume.snapshot else volume
-        for volume in volumes
-    ]

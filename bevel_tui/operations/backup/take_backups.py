@@ -6,13 +6,13 @@ from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.clusters.connect_clusters import close_connections, connect_some
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import NetworkOperation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import vault_secrets
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.select_objects import select_backup
+from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.records.errors import BevelError
 
 
@@ -23,13 +23,11 @@ async def take_backups(
     on_failure: Callable[[str, BevelError], None] | None = None,
 ) -> tuple[Backup, ...]:
     """See `api.take_backup`."""
-    own_organizations = [organization for organization in network.organizations if organization.managed]
-    clusters, unreachable = await connect_some(network, {each.cluster for each in own_organizations}, kubeconfig)
     saved: list[Backup] = []
     failures: dict[str, BevelError] = {}
-    try:
+    async with open_reachable_clusters(network, kubeconfig) as (clusters, unreachable):
         proposal = await NetworkOperation(network, clusters).propose()
-        for organization in own_organizations:
+        for organization in (organization for organization in network.organizations if organization.managed):
             try:
                 if organization.cluster in unreachable:
                     raise unreachable[organization.cluster]
@@ -37,8 +35,6 @@ async def take_backups(
                 saved.append(replace(backup, vault=await vault_secrets.read(proposal.network, organization, vault)))
             except BevelError as error:
                 failures[organization.name] = error
-    finally:
-        await close_connections(clusters.values())
     for name, failure in failures.items():
         if on_failure is None or not saved:
             raise failure

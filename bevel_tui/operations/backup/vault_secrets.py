@@ -63,9 +63,8 @@ async def write(network: Network, organization: Organization, secrets: Found, ad
         return 0
     async with _open_vault(network, organization, address) as vault:
         existing_secrets = {path: await vault.get(path) for path in secrets}
-        if contradicting_paths := [
-            path for path, data in existing_secrets.items() if data not in (None, secrets[path])
-        ]:
+        contradicting_paths = [path for path, data in existing_secrets.items() if data not in (None, secrets[path])]
+        if contradicting_paths:
             raise BevelError(
                 Code.DESTRUCTIVE,
                 f"{vault.place} has different keys for {organization.name}. Nothing was changed.",
@@ -155,15 +154,13 @@ class _Vault:
             ) as response:
                 if response.status == 404 and method == "GET":
                     return None  # also for a deleted version
+                if response.status == 404:
+                    raise self.error("is not a kv-v2 engine")
                 if response.status >= 400:
-                    raise self.error(_describe_refusal(response.status), _REACH if response.status == 404 else _TOKEN)
+                    raise self.error(f"rejects the token in the preset (HTTP {response.status})", _TOKEN)
                 content: dict[str, Any] = (await response.json())["data"]
                 return content
         except aiohttp.ClientConnectorCertificateError as error:
             raise self.error(f"presents an untrusted certificate: {error.certificate_error}", _TRUST) from None
         except (aiohttp.ClientError, OSError, TimeoutError, ValueError, KeyError) as error:
             raise self.error(f"is not responding: {str(error) or 'timeout'}") from None
-
-
-def _describe_refusal(status: int) -> str:
-    return "is not a kv-v2 engine" if status == 404 else f"rejects the token in the preset (HTTP {status})"

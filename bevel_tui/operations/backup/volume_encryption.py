@@ -26,7 +26,7 @@ _PIECE = 256 * 1024
 
 @dataclass(frozen=True, slots=True)
 class EncryptedFile:
-    """The result of `encrypt`. `size` is the archive's size in bytes, `compute_digest` the SHA-256 of the encrypted file."""
+    """The result of `encrypt`. `size` is the archive's size in bytes, `digest` the SHA-256 of the encrypted file."""
 
     size: int
     digest: str

@@ -14,6 +14,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, delete_leftover_jobs, name_job, start_job
 from bevel_tui.clusters.kube.exec_streams import CommandFailed, ExecStream
 from bevel_tui.network.model import Network
+from bevel_tui.operations.object_parts import SCHEDULING, select_fields
 from bevel_tui.plan.pod_settings import apply_to_job, has_restricted_pods
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
@@ -50,20 +51,15 @@ class VolumePod:
     namespace: str
     name: str
 
-    @asynccontextmanager
-    async def archive(self, claim: str) -> AsyncIterator[ExecStream]:
+    def archive(self, claim: str) -> AbstractAsyncContextManager[ExecStream]:
         """Stream a volume as a tar archive, compressed with gzip. Raises ApiError."""
-        async with self._run_command(("tar", "-czf", "-", "-C", _folder_of(claim), ".")) as stream:
-            yield stream
+        command = ("tar", "-czf", "-", "-C", _folder_of(claim), ".")
+        return self.access.client.exec(self.namespace, self.name, CONTAINER, command)
 
-    @asynccontextmanager
-    async def fill(self, claim: str, size: int) -> AsyncIterator[ExecStream]:
+    def fill(self, claim: str, size: int) -> AbstractAsyncContextManager[ExecStream]:
         """Replace a volume's content with a tar archive of `size` bytes, compressed with gzip. Raises ApiError."""
-        async with self._run_command(("sh", "-c", FILL, "fill", str(size), _folder_of(claim)), stdin=True) as stream:
-            yield stream
-
-    def _run_command(self, command: Sequence[str], *, stdin: bool = False) -> AbstractAsyncContextManager[ExecStream]:
-        return self.access.client.exec(self.namespace, self.name, CONTAINER, command, stdin=stdin)
+        command = ("sh", "-c", FILL, "fill", str(size), _folder_of(claim))
+        return self.access.client.exec(self.namespace, self.name, CONTAINER, command, stdin=True)
 
 
 def _folder_of(claim: str) -> str:
@@ -111,7 +107,6 @@ def build_job(
 ) -> MutableObject:
     """The Job whose pod mounts the volumes. `like` is as in `run_volume_pod`."""
     labels = {**network_labels(network.name), ROLE: ROLE_COPY}
-    scheduling = {key: like[key] for key in ("imagePullSecrets", "nodeSelector", "tolerations") if like.get(key)}
     as_node = not like or PodSpec(like).flag("securityContext", "runAsNonRoot")
     spec = {
         "restartPolicy": "Never",
@@ -147,5 +142,6 @@ def build_job(
         },
     }
     placed_job = apply_to_job(network, cluster, job, as_node=as_node and has_restricted_pods(network))
-    placed_job["spec"]["template"]["spec"].update(scheduling)  # the volumes may exist only where the node runs
+    # the volumes may exist only where the node runs
+    placed_job["spec"]["template"]["spec"].update(select_fields(like, *SCHEDULING))
     return placed_job

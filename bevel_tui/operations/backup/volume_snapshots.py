@@ -10,15 +10,14 @@ import asyncio
 import contextlib
 import secrets
 from collections.abc import Iterable, Mapping, Sequence
-from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
-from bevel_tui.plan.running.running import Running
+from bevel_tui.operations.connections import read_object
+from bevel_tui.platforms.common.manifest_builders import meta
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import JsonView, KubeObject, MutableObject
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.records.text.shell import kubectl
@@ -42,7 +41,9 @@ async def take_snapshots(
         for claim, kind in wanted.items():
             snapshot_names.append(f"{claim}-{name}")
             spec = {"volumeSnapshotClassName": kind, "source": {"persistentVolumeClaimName": claim}}
-            await access.client.create(_build_snapshot(namespace, snapshot_names[-1], spec, labels))
+            await access.client.create(
+                _build_object("VolumeSnapshot", meta(snapshot_names[-1], namespace, labels), spec)
+            )
         for snapshot_name in snapshot_names:
             await _wait_for_status(access, namespace, snapshot_name, "creationTime", _CUT, _REPEATED)
     except BaseException:
@@ -74,8 +75,7 @@ async def delete_snapshots(access: ConnectedCluster, namespace: str, names: Iter
     for name in names:
         with contextlib.suppress(ApiError, BevelError):
             ref = ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)
-            snapshot = await evaluate_in(access, partial(Running.get, cluster=access.name, ref=ref))
-            if content := KubeObject(snapshot).status.text("boundVolumeSnapshotContentName"):
+            if content := (await read_object(access, ref)).status.text("boundVolumeSnapshotContentName"):
                 policy = {"spec": {"deletionPolicy": "Delete"}}
                 await access.client.patch(ObjectRef(_VERSION, "VolumeSnapshotContent", content), policy)
             await access.client.delete(ref)
@@ -117,8 +117,7 @@ async def import_snapshot(
     Raises BevelError if the cluster's driver does not find it, and ApiError. The next call begins again.
     """
     name = snapshot["name"]
-    ref = ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)
-    if await evaluate_in(access, lambda running: running.get(access.name, ref)) is None:
+    if not await read_object(access, ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)):
         await _create_snapshot_objects(access, namespace, snapshot, labels)
     await _wait_for_status(access, namespace, name, "readyToUse", _KNOWN, _REPEATED)
 
@@ -142,23 +141,16 @@ async def _create_snapshot_objects(
     """
     name = snapshot["name"]
     content = f"{name}-{secrets.token_hex(4)}"
-    await access.client.create(
-        {
-            "apiVersion": _VERSION,
-            "kind": "VolumeSnapshotContent",
-            "metadata": {"name": content, "labels": dict(labels)},
-            "spec": {
-                "deletionPolicy": "Retain",
-                "driver": snapshot["driver"],
-                "source": {"snapshotHandle": snapshot["handle"]},
-                "volumeSnapshotRef": {"name": name, "namespace": namespace},
-            },
-        }
-    )
+    spec = {
+        "deletionPolicy": "Retain",
+        "driver": snapshot["driver"],
+        "source": {"snapshotHandle": snapshot["handle"]},
+        "volumeSnapshotRef": {"name": name, "namespace": namespace},
+    }
+    await access.client.create(_build_object("VolumeSnapshotContent", meta(content, None, labels), spec))
     source = {"volumeSnapshotContentName": content}
-    await access.client.create(_build_snapshot(namespace, name, {"source": source}, labels))
+    await access.client.create(_build_object("VolumeSnapshot", meta(name, namespace, labels), {"source": source}))
 
 
-def _build_snapshot(namespace: str, name: str, spec: MutableObject, labels: Mapping[str, str]) -> MutableObject:
-    meta = {"name": name, "namespace": namespace, "labels": dict(labels)}
-    return {"apiVersion": _VERSION, "kind": "VolumeSnapshot", "metadata": meta, "spec": spec}
+def _build_object(kind: str, metadata: Object, spec: Object) -> Object:
+    return {"apiVersion": _VERSION, "kind": kind, "metadata": metadata, "spec": spec}

@@ -7,7 +7,7 @@ one description of the network. Other platforms deploy a contract with a transac
 from __future__ import annotations
 
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
-from contextlib import aclosing, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, aclosing
 from dataclasses import replace
 from pathlib import Path
 
@@ -19,7 +19,6 @@ from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.entry_points import deploy
 from bevel_tui.operations.deploy.ledger_access import ClusterLedger
 from bevel_tui.operations.ledger.read_ledger import open_ledger
-from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.common.module_protocols import Contracts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.contracts import (
@@ -170,13 +169,7 @@ def _require_own_organization(network: Network, name: str) -> None:
         raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(names)}.")
 
 
-@asynccontextmanager
-async def _open_contracts(
+def _open_contracts(
     network: Network, kubeconfig: str | None, *, changes: bool = False
-) -> AsyncIterator[ClusterLedger]:
-    async with open_ledger(network, kubeconfig, None, changes=changes) as access:
-        try:
-            yield access
-        except LedgerUnreadable as refusal:
-            message = f"The ledger cannot be reached: {refusal.problem.cause}."
-            raise BevelError(Code.ACCESS_DENIED, message, remedy=refusal.problem.remedy or None) from None
+) -> AbstractAsyncContextManager[ClusterLedger]:
+    return open_ledger(network, kubeconfig, lambda cause: f"The ledger cannot be reached: {cause}.", changes=changes)

@@ -5,13 +5,12 @@ The plan is that of what runs, so that networks which others deployed are read, 
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, AsyncIterator
+from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from contextlib import aclosing, asynccontextmanager
 
-from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_some
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import NetworkOperation
 from bevel_tui.network.model import Network
+from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.ledger_access import ClusterLedger
 from bevel_tui.plan.decide.auto_domains import require_domains
@@ -32,13 +31,12 @@ async def follow_ledger(
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """Yield heights and blocks as `LedgerReader.follow` does. Raises BevelError."""
     reader = _find_reader(network)
-    async with open_ledger(network, kubeconfig, parts, pods=pods) as ledger:
-        try:
-            async with aclosing(reader.follow(network, ledger, query)) as entries:
-                async for entry in entries:
-                    yield entry
-        except LedgerUnreadable as refusal:
-            raise _describe_refusal(refusal) from None
+    async with (
+        open_ledger(network, kubeconfig, _describe_refusal, parts, pods=pods) as ledger,
+        aclosing(reader.follow(network, ledger, query)) as entries,
+    ):
+        async for entry in entries:
+            yield entry
 
 
 async def open_entry(
@@ -46,11 +44,8 @@ async def open_entry(
 ) -> LedgerBlock | LedgerTransaction | None:
     """The block or transaction with this number, hash or id. None if the ledger has neither. Raises BevelError."""
     reader = _find_reader(network)
-    async with open_ledger(network, kubeconfig, parts) as ledger:
-        try:
-            return await reader.read(network, ledger, name, channel)
-        except LedgerUnreadable as refusal:
-            raise _describe_refusal(refusal) from None
+    async with open_ledger(network, kubeconfig, _describe_refusal, parts) as ledger:
+        return await reader.read(network, ledger, name, channel)
 
 
 def _find_reader(network: Network) -> LedgerReader:
@@ -62,33 +57,36 @@ def _find_reader(network: Network) -> LedgerReader:
     return reader
 
 
-def _describe_refusal(refusal: LedgerUnreadable) -> BevelError:
-    reason = refusal.problem.cause[:1].upper() + refusal.problem.cause[1:]
-    return BevelError(
-        Code.ACCESS_DENIED, f"The ledger cannot be read: {reason}.", remedy=refusal.problem.remedy or None
-    )
+def _describe_refusal(cause: str) -> str:
+    return f"The ledger cannot be read: {cause[:1].upper()}{cause[1:]}."
 
 
 @asynccontextmanager
 async def open_ledger(
-    network: Network, kubeconfig: str | None, parts: Backends | None, *, pods: bool = True, changes: bool = False
+    network: Network,
+    kubeconfig: str | None,
+    describe_refusal: Callable[[str], str],
+    parts: Backends | None = None,
+    *,
+    pods: bool = True,
+    changes: bool = False,
 ) -> AsyncIterator[ClusterLedger]:
     """Connect, observe and decide. With `changes`, the clusters must be the recorded ones. No Lease is taken, because
     transactions need no lock, and application developers have no right to one.
 
-    Raises BevelError, also for what a cluster refuses later.
+    Raises BevelError, also for what a cluster refuses later. `describe_refusal` gets the cause of a LedgerUnreadable.
     """
-    names = {organization.cluster for organization in network.organizations if organization.managed}
-    clusters, errors = await connect_some(network, names, kubeconfig, (parts or Backends()).connect)
-    try:
+    async with open_reachable_clusters(network, kubeconfig, (parts or Backends()).connect) as (clusters, errors):
         proposal = await NetworkOperation(network, clusters, changes=changes).decide(lambda proposal: proposal)
         if not errors:
             require_domains(proposal.network, proposal.plan)
         unwanted = "" if network.probe.pods else "the preset disables pods for checks (probe.pods)"
         if not pods:
             unwanted = "only a pod in the cluster can read it, and bevel-tui was started with --readonly"
-        yield ClusterLedger(proposal.network, proposal.plan, clusters, unwanted)
-    except ApiError as error:
-        raise cluster_error(None, error) from None
-    finally:
-        await close_connections(clusters.values())
+        try:
+            yield ClusterLedger(proposal.network, proposal.plan, clusters, unwanted)
+        except LedgerUnreadable as refusal:
+            problem = refusal.problem
+            raise BevelError(
+                Code.ACCESS_DENIED, describe_refusal(problem.cause), remedy=problem.remedy or None
+            ) from None

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 
-from bevel_tui.clusters.jobs import name_job
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.renewal_jobs import RENEWAL, find_job_settings, read_job_result, sign_with_ca
+from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_with_ca
 from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import (
@@ -20,7 +19,6 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     parse_certificate,
 )
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import network_labels
 
 #: the lifetime of certificates that the CA itself issues to nodes and persons
 _YEAR = timedelta(days=365)
@@ -77,12 +75,8 @@ async def _sign_unknown(
 
 async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | RenewedNode]) -> RenewalResults:
     """Run the Job that enrols identities and queries nodes. Raises BevelError."""
-    image, pod = await find_job_settings(org)
     host = _ca_host(org.known.ca) if any(isinstance(task, Enrolment) for task in tasks) else ""
-    job = org.own.job(
-        name_job(RENEWAL), org.namespace, network_labels(org.network.name), image, tasks, ca_host=host, pod=pod
-    )
-    return org.own.read(await read_job_result(org.access, org.network, job))
+    return org.own.read_results(await run_script(org, org.own.build_renewal_job(org.namespace, tasks, host)))
 
 
 def read_dns_names(pem: bytes) -> tuple[str, ...]:

@@ -23,14 +23,10 @@ from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.network.stop_rule import list_stoppable_nodes
 from bevel_tui.operations.renewal.enrolment import run_renewal_job
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.secret_data import (
-    remove_old_certificates,
-    restore_old_certificates,
-    write_new_certificates,
-)
+from bevel_tui.operations.renewal.secret_data import end_replacement, write_new_certificates
 from bevel_tui.plan.running.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, parse_certificate
+from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, compute_fingerprint
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Pod
@@ -153,70 +149,56 @@ async def _replace_in_turn(
 
 
 async def replace_node(
-    org: OrganizationRenewal, one: EnrolledIdentity, remark: str = ""
+    org: OrganizationRenewal, identity: EnrolledIdentity, remark: str
 ) -> AsyncGenerator[Renewal, None]:
     """Renew one node. If it fails, restore the old certificates, unless they have expired, and raise BevelError."""
-    await write_new_certificates(org, one)
-    yield org.report("enrolled", one, remark)
-    seconds = _READY_AFTER_OUTAGE if one.name in org.down else None
-    node = NodePods.of_stateful_set(org.access, org.namespace, org.own.workload(one))
-    node = replace(node, network=org.network, role=one.role)
+    await write_new_certificates(org, identity)
+    yield org.report("enrolled", identity, remark)
+    seconds = _READY_AFTER_OUTAGE if identity.name in org.down else _READY
+    node = replace(_find_pods(org, identity), network=org.network, role=identity.role)
     try:
         await _restart(node, seconds)
-        await _require_accepted_certificates(
-            org,
-            [
-                _describe_expected_node(org, one, replaced=True),
-                *(_describe_expected_node(org, orderer) for orderer in _list_other_orderers(org, one)),
-            ],
-        )
+        # the other working orderers must take part in consensus before the next node is replaced
+        others = org.known.of("orderer") if identity.role == "orderer" else ()
+        expected = [await _expect_node(org, identity, _read_new_fingerprint(org, identity))]
+        expected += [await _expect_node(org, other) for other in others if other.name not in {identity.name, *org.down}]
+        await _require_accepted_certificates(org, expected)
     except BevelError as error:
-        if min(read_expiry(entry.before or entry.pem) for entry in one.held) > time.time():
-            await restore_old_certificates(org, one)
+        if min(read_expiry(entry.before or entry.pem) for entry in identity.held) > time.time():
+            await end_replacement(org, identity, is_verified=False)
             with contextlib.suppress(BevelError):  # the failure may have other causes than the certificates
                 await _restart(node, seconds)
-            yield org.report("restored", one, error.message)
+            yield org.report("restored", identity, error.message)
         raise
-    org.down.discard(one.name)
-    await remove_old_certificates(org, one)
-    yield org.report("renewed", one)
+    org.down.discard(identity.name)
+    await end_replacement(org, identity, is_verified=True)
+    yield org.report("renewed", identity)
 
 
 async def require_working_orderers(org: OrganizationRenewal) -> None:
     """Check that the orderers that count as working have their channels, except those whose renewal was interrupted.
     Raises BevelError."""
     orderers = [orderer for orderer in org.known.of("orderer") if not orderer.cut_off and orderer.name not in org.down]
-    await _require_accepted_certificates(org, [_describe_expected_node(org, orderer) for orderer in orderers])
+    await _require_accepted_certificates(org, [await _expect_node(org, orderer) for orderer in orderers])
 
 
-def _list_other_orderers(org: OrganizationRenewal, identity: EnrolledIdentity) -> tuple[EnrolledIdentity, ...]:
-    """The other working orderers if the node is one. They must take part in consensus before the next node is replaced."""
-    if identity.role != "orderer":
-        return ()
-    return tuple(orderer for orderer in org.known.of("orderer") if orderer.name not in {identity.name, *org.down})
+def _find_pods(org: OrganizationRenewal, identity: EnrolledIdentity) -> NodePods:
+    return NodePods.of_stateful_set(org.access, org.namespace, org.own.workload(identity))
 
 
-def _describe_expected_node(
-    org: OrganizationRenewal, identity: EnrolledIdentity, *, replaced: bool = False
-) -> RenewedNode:
-    """The expected state of a node. With `replaced` it must show the certificate in its Secret."""
-    from cryptography.hazmat.primitives import hashes
-
+def _read_new_fingerprint(org: OrganizationRenewal, identity: EnrolledIdentity) -> str:
+    """That of the TLS certificate in the node's Secret. Empty if it has none."""
     tls = next((entry for entry in identity.held if entry.profile), None)
-    pem = org.new.get((tls.secret, tls.certificate), tls.pem) if tls and replaced else None
-    fingerprint = parse_certificate(pem).fingerprint(hashes.SHA256()).hex() if pem else ""
-    return org.own.node(org.network, identity, org.namespace, fingerprint)
+    return compute_fingerprint(org.new.get((tls.secret, tls.certificate), tls.pem)) if tls else ""
 
 
-async def _add_pod_address(org: OrganizationRenewal, node: RenewedNode) -> RenewedNode:
-    """Peers get no address: clients in the cluster must find a peer by its name before the next one stops."""
-    for orderer in org.known.of("orderer"):
-        if orderer.name == node.name:
-            with contextlib.suppress(ApiError):  # the node's name works without it
-                for pod in await read_pods(
-                    NodePods.of_stateful_set(org.access, org.namespace, org.own.workload(orderer))
-                ):
-                    return replace(node, pod_address=Pod(pod).status.text("podIP"))
+async def _expect_node(org: OrganizationRenewal, identity: EnrolledIdentity, fingerprint: str = "") -> RenewedNode:
+    """Peers get no pod's address: clients in the cluster must find a peer by its name before the next one stops."""
+    node = org.own.node(org.network, identity, org.namespace, fingerprint)
+    if identity.role == "orderer":
+        with contextlib.suppress(ApiError):  # the node's name works without it
+            for pod in await read_pods(_find_pods(org, identity)):
+                return replace(node, pod_address=Pod(pod).status.text("podIP"))
     return node
 
 
@@ -224,18 +206,14 @@ async def _require_accepted_certificates(org: OrganizationRenewal, nodes: Sequen
     """Check that the nodes serve the expected certificates and have their channels, within their timeouts. Raises BevelError."""
     if not nodes:
         return
-    answers = await run_renewal_job(org, [await _add_pod_address(org, node) for node in nodes])
+    answers = await run_renewal_job(org, nodes)
     problems = []
     for node in nodes:
         state, channels = answers.nodes.get(node.name, ("silent", ()))
         org.leads[node.name] = sum(bool(channel.get("leads")) for channel in channels)
         if state != "well":
-            channel_states = ", ".join(
-                f"{c.get('name')}: {c.get('consensusRelation')}, {c.get('status')}" for c in channels
-            )
-            problems.append(
-                f"{node.name}: {org.own.STATES.get(state, state)}{f' ({channel_states})' if channel_states else ''}"
-            )
+            details = ", ".join(f"{c.get('name')}: {c.get('consensusRelation')}, {c.get('status')}" for c in channels)
+            problems.append(f"{node.name}: {org.own.STATES.get(state, state)}" + (f" ({details})" if details else ""))
     if problems:
         message = f"Not every node of {org.organization.name} is healthy, so bevel-tui will not change any more nodes."
         raise BevelError(Code.STEP_FAILED, message, remedy=REMEDY, details=tuple(problems))
@@ -243,11 +221,11 @@ async def _require_accepted_certificates(org: OrganizationRenewal, nodes: Sequen
 
 async def replace_pod(access: ConnectedCluster, namespace: str, workload: str) -> None:
     """Restart a StatefulSet with one pod that is no node of the ledger, and wait until it is ready. Raises BevelError."""
-    await _restart(NodePods.of_stateful_set(access, namespace, workload), None)
+    await _restart(NodePods.of_stateful_set(access, namespace, workload), _READY)
 
 
-async def _restart(node: NodePods, seconds: float | None) -> None:
+async def _restart(node: NodePods, seconds: float) -> None:
     try:
-        await restart_node(node, seconds or _READY)
+        await restart_node(node, seconds)
     except ApiError as error:
         raise renewal_error(f"Pod {node.namespace}/{node.name}-0 cannot be replaced: {error.message}") from None

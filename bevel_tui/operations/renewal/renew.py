@@ -7,8 +7,10 @@ is replaced when the last one shows its new certificate and takes part in the le
 from __future__ import annotations
 
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Mapping
+from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, aclosing
+from dataclasses import replace
+from datetime import UTC, datetime
 from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -17,23 +19,26 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import open_clusters
 from bevel_tui.operations.renewal import self_signed
+from bevel_tui.operations.renewal.certificate_copies import replace_copies
 from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.operations.renewal.enrolment import enrol_identities
 from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
-from bevel_tui.operations.renewal.node_replacements import replace_due_nodes
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.renew_ca import mark_run_finished, renew_authority
-from bevel_tui.operations.renewal.renewal_jobs import change_ledger_configuration
+from bevel_tui.operations.renewal.node_replacements import replace_due_nodes, replace_pod
+from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
+from bevel_tui.operations.renewal.renewal_jobs import change_ledger, sign_with_ca
 from bevel_tui.operations.renewal.revocation import remember_serials, revoke
 from bevel_tui.operations.renewal.revocation_record import read_record
 from bevel_tui.operations.renewal.secret_data import (
     distribute_administrator_certificate,
-    remove_old_certificates,
-    restore_old_certificates,
+    end_replacement,
+    patch_secret,
+    patch_secrets_and_vault,
     write_new_certificates,
 )
-from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange, EnrolledIdentity
+from bevel_tui.plan.running.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
+from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, CertificateChange, EnrolledIdentity
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
@@ -47,9 +52,8 @@ async def find_due_renewals(
     if not _has_certificates(network, wanted):
         return ()
     async with _connect_own_clusters(network, kubeconfig) as clusters:
-        return tuple(
-            (await NetworkOperation(network, clusters).decide(partial(list_due_renewals, scope=wanted))).list_reports()
-        )
+        proposal = await NetworkOperation(network, clusters).decide(partial(list_due_renewals, scope=wanted))
+    return tuple(proposal.list_reports())
 
 
 async def renew(
@@ -104,9 +108,9 @@ async def _renew_with_cas(
     async with aclosing(replace_due_nodes(everywhere, proposal.steps, stop_signal)) as reports:
         async for line in reports:
             yield line
-    if not wanted.new_keys:
-        for org in everywhere:
-            await mark_run_finished(org)
+    for org in everywhere:
+        if org.ca_renewed and not wanted.new_keys:  # the run that renewed the CA has renewed everything else, too
+            await patch_secret(org, org.own.CA_SECRET, {}, {UNFINISHED: None})
     await update_expiry_alerts(proposal.network, clusters)
 
 
@@ -116,7 +120,7 @@ async def _renew_authorities(everywhere: list[OrganizationRenewal], stop_signal:
             stop_signal.check()
             async for line in _renew_expired_admins(org):
                 yield line
-            async for line in renew_authority(org, everywhere):
+            async for line in _renew_authority(org, everywhere):
                 yield line
 
 
@@ -151,12 +155,7 @@ async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
 
 async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Renewal, None]:
     """Renew expired administrators with the old CA certificate, because they must sign the change of the CA."""
-    expired = [
-        administrator
-        for administrator in org.known.of("administrator")
-        if administrator.ends < time.time() and not administrator.cut_off
-    ]
-    if expired:
+    if expired := [admin for admin in org.known.of("administrator") if admin.ends < time.time() and not admin.cut_off]:
         await enrol_identities(org, expired)
         for administrator in expired:
             yield await _renew_person(org, administrator)
@@ -175,10 +174,42 @@ async def _renew_person(org: OrganizationRenewal, identity: EnrolledIdentity) ->
         new = org.new.get((entry.secret, entry.certificate), entry.pem)
         old = entry.before or entry.pem
         try:
-            await change_ledger_configuration(org, CertificateChange("add", new=new, signed_before=True))
+            await change_ledger(org, CertificateChange("add", new=new, signed_before=True))
         except BevelError:
-            await restore_old_certificates(org, identity)
+            await end_replacement(org, identity, is_verified=False)
             raise
-        await change_ledger_configuration(org, CertificateChange("remove", old=old))
-    await remove_old_certificates(org, identity)
+        await change_ledger(org, CertificateChange("remove", old=old))
+    await end_replacement(org, identity, is_verified=True)
     return org.report("renewed", identity)
+
+
+async def _renew_authority(
+    org: OrganizationRenewal, everywhere: Sequence[OrganizationRenewal]
+) -> AsyncIterator[Renewal]:
+    """Give one CA a later expiry date. `everywhere` are the organizations whose namespaces may contain copies.
+
+    The ledger's configuration is changed first, so that it accepts the nodes' old and new certificates alike. The old
+    certificate stays in the Secret until the end, so that a later run can continue. Raises BevelError.
+    """
+    secret, key = org.own.CA_SECRET, "tls.crt"
+    if org.known.ca_before is None:
+        if read_expiry(org.known.ca) < time.time():
+            reason = "has expired, so its nodes can no longer connect. Renewing the CA requires a working ledger."
+            raise renewal_error(f"The CA certificate of {org.organization.name} {reason}")
+        old, period = org.known.ca, org.ca_period or lifetime(org.known.ca)
+        renewal_time = datetime.now(UTC).replace(microsecond=0)
+        (new,) = await sign_with_ca(org, [LongerCertificate(old, renewal_time + period)])
+        annotations = {CA_PERIOD: f"{period.total_seconds():.0f}", UNFINISHED: renewal_time.isoformat()}
+        await patch_secrets_and_vault(org, {secret: {key: new, key + BEFORE: old}}, annotations)
+        org.known, org.ca_renewed = replace(org.known, ca=new, ca_before=old), True
+    old, new = org.known.ca_before or b"", org.known.ca
+    yield org.report_ca("enrolled")
+    places = org.own.read_ledger(await change_ledger(org, CertificateChange("replace", old=old, new=new)))
+    yield org.report_ca("published", ", ".join(places))
+    await replace_pod(org.access, org.namespace, org.own.authority_workload(org.network, org.organization))
+    from_git: list[str] = []
+    for copy_holder in everywhere:
+        from_git += await replace_copies(copy_holder.access, copy_holder.namespace, ("ConfigMap",), old, new)
+    await patch_secret(org, secret, {key + BEFORE: None})
+    await reread_secrets(org)
+    yield org.report_ca("renewed", f"also replace its certificate in Git: {', '.join(from_git)}" if from_git else "")

@@ -9,18 +9,17 @@ from __future__ import annotations
 
 import base64
 import secrets
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.operations.renewal.enrolment import enrol_identities
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
-from bevel_tui.operations.renewal.renewal_jobs import RENEWAL, find_job_settings, read_job_result, sign_with_ca
+from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_with_ca
 from bevel_tui.operations.renewal.revocation_record import publish_lists
 from bevel_tui.operations.renewal.secret_data import patch_secret
 from bevel_tui.operations.renewal.vault import set_vault_entries
@@ -44,10 +43,8 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.platforms.common.renewal.vault_job import refer_to_secret
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.restricted_job import read_reports
-from bevel_tui.records.steps import ObjectRef
 
 #: suffix of the entries that wait in a Secret for the CA's certificate
 _NEXT = ".next"
@@ -96,12 +93,8 @@ async def _revoke_in_ledger(
 
 async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: RevocationRequest) -> set[int]:
     """Return the serial numbers for the ledger, also those that the CA had revoked before."""
-    _, pod = await find_job_settings(org)
-    labels = network_labels(org.network.name)
-    job = org.own.build_revocation_job(
-        name_job(RENEWAL), labels, org.network, org.organization, withdrawal, org.known.ca, pod
-    )
-    reports = list(read_reports(await read_job_result(org.access, org.network, job)))
+    job = org.own.build_revocation_job(org.network, org.organization, withdrawal, org.known.ca)
+    reports = list(read_reports(await run_script(org, job)))
     if refusals := [details for kind, details in reports if kind == "refused"]:
         raise renewal_error(f"The CA of {org.organization.name} did not revoke the certificates.", *refusals)
     issued = [x509.load_der_x509_certificate(base64.b64decode(text)) for kind, text in reports if kind == "issued"]
@@ -113,15 +106,13 @@ async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: RevocationRequest)
 async def remember_serials(org: OrganizationRenewal, user: EnrolledIdentity) -> None:
     """Note a user's certificates before their renewal, because they stay valid. Raises BevelError."""
     serials = " ".join(f"{serial:x}" for serial in sorted(user.serials | user.earlier_serials))
-    secret = ObjectRef("v1", "Secret", user.held[0].secret, org.namespace)
-    await patch_secret(org.access, secret, {}, {EARLIER_SERIALS: serials})
+    await patch_secret(org, user.held[0].secret, {}, {EARLIER_SERIALS: serials})
 
 
 async def _mark_users(org: OrganizationRenewal, users: Iterable[EnrolledIdentity], state: str) -> None:
     for user in users:
         for entry in reversed(user.held):  # the first Secret decides
-            secret = ObjectRef("v1", "Secret", entry.secret, org.namespace)
-            await patch_secret(org.access, secret, {}, {USER_STATE: state})
+            await patch_secret(org, entry.secret, {}, {USER_STATE: state})
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,7 +130,7 @@ async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> N
     for user in users:
         secret, key = org.own.locate_password(org.own.name_user(user, org.namespace))
         if secret in (obj.name for obj in map(KubeObject, present)):
-            await _store_values(org, secret, {key: f"p{secrets.token_hex(16)}".encode()})
+            await patch_secret(org, secret, {key: f"p{secrets.token_hex(16)}".encode()})
 
 
 async def replace_keys(org: OrganizationRenewal, users: Sequence[EnrolledIdentity]) -> None:
@@ -147,7 +138,7 @@ async def replace_keys(org: OrganizationRenewal, users: Sequence[EnrolledIdentit
     changes = {entry: _make_key(entry) for user in users for entry in user.held}
     for change in changes.values():
         draft = change.draft
-        await _store_values(org, draft.secret, {draft.key: change.key, draft.certificate: draft.pem})
+        await patch_secret(org, draft.secret, {draft.key: change.key, draft.certificate: draft.pem})
     drafted_users = [replace(user, held=tuple(changes[entry].draft for entry in user.held)) for user in users]
     await enrol_identities(org, drafted_users, may_sign=False)
     public = _take_public_values(org, users, changes.values())
@@ -158,7 +149,7 @@ async def replace_keys(org: OrganizationRenewal, users: Sequence[EnrolledIdentit
     await set_vault_entries(org, in_vault, list(in_vault))
     for old, change in changes.items():
         obsolete = dict.fromkeys((change.draft.key, change.draft.certificate, old.certificate + BEFORE))
-        await _store_values(org, old.secret, {**public[old.secret], old.key: change.key, **obsolete})
+        await patch_secret(org, old.secret, {**public[old.secret], old.key: change.key, **obsolete})
 
 
 def _take_public_values(
@@ -189,8 +180,3 @@ def _make_key(entry: HeldCertificate) -> _KeyChange:
     return _KeyChange(
         entry, key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()), draft
     )
-
-
-async def _store_values(org: OrganizationRenewal, secret: str, values: Mapping[str, bytes | None]) -> None:
-    data = {key: None if value is None else base64.b64encode(value).decode() for key, value in values.items()}
-    await patch_secret(org.access, ObjectRef("v1", "Secret", secret, org.namespace), data)

@@ -12,7 +12,7 @@ from functools import partial
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.renewal_jobs import run_ledger_job
+from bevel_tui.operations.renewal.renewal_jobs import change_ledger
 from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.plan.running.user_states import RevocationRecord, find_record
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, CertificateChange
@@ -49,7 +49,7 @@ async def publish_lists(org: OrganizationRenewal, record: RevocationRecord) -> N
     for _ in range(_ROUNDS):
         await write_record(org, record)
         present: dict[str, set[str]] = {channel: set() for channel in channels}
-        for kind, details in read_reports(await run_ledger_job(org, CertificateChange("revoke"))):
+        for kind, details in read_reports(await change_ledger(org, CertificateChange("revoke"))):
             if kind == "list":
                 channel, _, text = details.partition(" ")
                 present[channel].add(text)

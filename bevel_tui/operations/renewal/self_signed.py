@@ -14,17 +14,18 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.nodes.node_states import list_workloads
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal, evaluate_in
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.operations.connections import read_object
 from bevel_tui.operations.renewal.certificate_copies import replace_copies
 from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret
 from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal
 from bevel_tui.operations.renewal.node_replacements import replace_pod
-from bevel_tui.operations.renewal.renewal_jobs import RENEWAL, read_job_result, sign_certificates
-from bevel_tui.operations.renewal.secret_data import encode_certificate, patch_secret
+from bevel_tui.operations.renewal.organization_state import RenewalSite
+from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_certificates
+from bevel_tui.operations.renewal.secret_data import patch_secret
 from bevel_tui.operations.renewal.vault import replace_in_vault
 from bevel_tui.plan.running.organization_certificates import read_expiry, renewal_error
 from bevel_tui.plan.running.running import Running
@@ -32,9 +33,13 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.renewal import wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.certificates import with_certificate
 from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, parse_certificate, subject_values
-from bevel_tui.records.labels import network_labels
-from bevel_tui.records.objects import KubeObject, Workload
+from bevel_tui.platforms.common.renewal.renewal_records import (
+    BEFORE,
+    compute_fingerprint,
+    parse_certificate,
+    subject_values,
+)
+from bevel_tui.records.objects import Workload
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
@@ -46,47 +51,47 @@ async def renew(
     proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal
 ) -> AsyncGenerator[Renewal, None]:
     """Renew the proposal's Secrets. The caller holds the Leases. Raises BevelError."""
+
+    def find_site(secret: CertificateSecret) -> RenewalSite:
+        return RenewalSite(
+            access=clusters[secret.cluster], network=proposal.network, namespace=str(secret.ref.namespace)
+        )
+
     renewed_secrets = []
     for tls_secret in proposal.secrets:
         stop_signal.check()
-        renewed_secrets.append(await _write_new_certificate(clusters[tls_secret.cluster], proposal.network, tls_secret))
+        renewed_secrets.append(await _write_new_certificate(find_site(tls_secret), tls_secret))
         yield renewed_secrets[-1].report("enrolled")
     async with aclosing(replace_readers(proposal, clusters, renewed_secrets, stop_signal)) as reports:
         async for line in reports:
             yield line
     for tls_secret in renewed_secrets:
-        access = clusters[tls_secret.cluster]
-        await _check_shown_certificate(access, proposal.network, tls_secret)
-        await patch_secret(access, tls_secret.ref, {key + BEFORE: None for key in tls_secret.before})
+        site = find_site(tls_secret)
+        await _check_shown_certificate(site, tls_secret)
+        await patch_secret(site, tls_secret.ref.name, {key + BEFORE: None for key in tls_secret.before})
         yield tls_secret.report("renewed")
 
 
-async def _write_new_certificate(
-    access: ConnectedCluster, network: Network, tls_secret: CertificateSecret
-) -> CertificateSecret:
+async def _write_new_certificate(site: RenewalSite, tls_secret: CertificateSecret) -> CertificateSecret:
     """Write a new certificate into the Secret, unless an earlier run has done it, and then into Vault. Raises
     BevelError."""
     if not tls_secret.before:
-        new = (await _sign_longer_certificate(access, network, tls_secret)).strip()
-        secret = await evaluate_in(access, lambda running: running.get(access.name, tls_secret.ref))
-        data = KubeObject(secret).data  # an entry can contain the private key beside the certificate
-        values = {key: base64.b64decode(data[key]) for key in tls_secret.own.places if key in data}
-        changes = {key: encode_certificate(with_certificate(value, new)) for key, value in values.items()}
-        old_entries = {key + BEFORE: encode_certificate(pem) for key, pem in tls_secret.now.items()}
-        await patch_secret(access, tls_secret.ref, changes | old_entries)
+        new = (await _sign_longer_certificate(site, tls_secret)).strip()
+        # an entry can contain the private key beside the certificate
+        data = (await read_object(site.access, tls_secret.ref)).data
+        changes = {
+            key: with_certificate(base64.b64decode(data[key]), new) for key in tls_secret.own.places if key in data
+        }
+        changes |= {key + BEFORE: pem for key, pem in tls_secret.now.items()}
+        await patch_secret(site, tls_secret.ref.name, changes)
         tls_secret = replace(tls_secret, now=dict.fromkeys(tls_secret.now, new), before=tls_secret.now)
-    if network.vault is not None:  # after the Secret, because the next run finds there what it has to replace in Vault
-        await replace_in_vault(
-            access,
-            network,
-            str(tls_secret.ref.namespace),
-            tls_secret.own.vault,
-            dict(tls_secret.replaced).items(),
-        )
+    # after the Secret, because the next run finds there what it has to replace in Vault
+    if site.network.vault is not None:
+        await replace_in_vault(site, tls_secret.own.vault, dict(tls_secret.replaced).items())
     return tls_secret
 
 
-async def _sign_longer_certificate(access: ConnectedCluster, network: Network, tls_secret: CertificateSecret) -> bytes:
+async def _sign_longer_certificate(site: RenewalSite, tls_secret: CertificateSecret) -> bytes:
     current_time = datetime.now(UTC).replace(microsecond=0)
     begins = current_time - timedelta(minutes=5)  # clocks differ
     longer_certificate = LongerCertificate(
@@ -96,19 +101,9 @@ async def _sign_longer_certificate(access: ConnectedCluster, network: Network, t
         common_name=_make_common_name(tls_secret.pem, current_time) if tls_secret.own.remembered else None,
         names=tls_secret.lacks,
     )
-    whose = f"in Secret {tls_secret.ref.namespace}/{tls_secret.ref.name}"
-    return (
-        await sign_certificates(
-            access,
-            network,
-            tls_secret.ref,
-            [longer_certificate],
-            key=tls_secret.own.key,
-            image=network.probe_image,
-            pod={},
-            whose=whose,
-        )
-    )[0]
+    name = tls_secret.ref.name
+    whose = f"in Secret {site.namespace}/{name}"
+    return (await sign_certificates(site, name, tls_secret.own.key, [longer_certificate], whose=whose))[0]
 
 
 def _make_common_name(pem: bytes, current_time: datetime) -> str:
@@ -120,26 +115,15 @@ def _make_common_name(pem: bytes, current_time: datetime) -> str:
     return host[: _NAME - len(day)] + day
 
 
-async def _check_shown_certificate(access: ConnectedCluster, network: Network, tls_secret: CertificateSecret) -> None:
+async def _check_shown_certificate(site: RenewalSite, tls_secret: CertificateSecret) -> None:
     """Check that the server shows its new certificate, if it can be asked. Raises BevelError."""
-    from cryptography.hazmat.primitives import hashes
-
-    if tls_secret.own.shown_at is None:
+    server = tls_secret.own.shown_at
+    if server is None:
         return
-    job = wait_for_certificate_job.job(
-        name_job(RENEWAL),
-        str(tls_secret.ref.namespace),
-        network_labels(network.name),
-        network.probe_image,
-        server=tls_secret.own.shown_at,
-        fingerprint=parse_certificate(tls_secret.pem).fingerprint(hashes.SHA256()).hex(),
-        pod={},
-    )
-    reason = wait_for_certificate_job.read_refusal(await read_job_result(access, network, job))
+    job = wait_for_certificate_job.build_job(server, compute_fingerprint(tls_secret.pem))
+    reason = wait_for_certificate_job.read_refusal(await run_script(site, job))
     if reason is not None:
-        raise renewal_error(
-            f"{tls_secret.own.shown_at} in namespace {tls_secret.ref.namespace} does not work with its new certificate: {reason}"
-        )
+        raise renewal_error(f"{server} in namespace {site.namespace} does not work with its new certificate: {reason}")
 
 
 async def replace_readers(
@@ -168,9 +152,8 @@ async def replace_readers(
                 state="restarted", cluster=access.name, organization=org.name, name=name, role="node", ends=ends
             )
             remarks = []
-            if node := stops.find_node(
-                _find_step_id(steps, access.name, ObjectRef("apps/v1", "StatefulSet", name, namespace))
-            ):
+            workload = ObjectRef("apps/v1", "StatefulSet", name, namespace)
+            if node := stops.find_node(_find_step_id(steps, access.name, workload)):
                 async for stop_report in stops.wait_for_turn(node, stop_signal.check):
                     if stop_report.kind == "waits":
                         yield report.model_copy(update={"state": "due", "text": stop_report.text})

@@ -2,37 +2,17 @@
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 
-from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.jobs import name_job
 from bevel_tui.clusters.operation import evaluate_in
-from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.renewal_jobs import (
-    RENEWAL,
-    read_job_result,
-    read_preparing_container,
-    select_scheduling,
-)
-from bevel_tui.plan.running.organization_certificates import renewal_error
+from bevel_tui.operations.object_parts import SCHEDULING, select_fields
+from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, RenewalSite
+from bevel_tui.operations.renewal.renewal_jobs import run_script
+from bevel_tui.plan.running.organization_certificates import find_preparing_container, renewal_error
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.renewal import vault_job
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
-from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import ContainerSpec, MutableObject, PodSpec, Workload
-
-
-async def write_to_vault(org: OrganizationRenewal, changes: Mapping[str, Mapping[str, str | None]]) -> None:
-    """Write the certificates of `changes` (values of Secrets, by Secret and key) into Vault, if the network has one.
-    Raises BevelError."""
-    certificates = {
-        secret: {key: base64.b64decode(value) for key, value in data.items() if value and not key.endswith(BEFORE)}
-        for secret, data in changes.items()
-    }
-    await set_vault_entries(org, {secret: data for secret, data in certificates.items() if data})
 
 
 async def set_vault_entries(
@@ -41,48 +21,27 @@ async def set_vault_entries(
     """Write `values`, by Secret and key, into Vault if there is one. They may refer to `secrets`. Raises BevelError."""
     if org.network.vault is None or not values:
         return
-    container, spec = await read_preparing_container(org)
+    container, spec = await evaluate_in(org.access, partial(find_preparing_container, org))
     entries = org.own.vault_entries(org.known, values)
     tasks = [vault_job.setting_task(path, data) for path, data in entries.items()]
-    await _run_vault_job(
-        org.access, org.network, org.namespace, tasks, ContainerSpec(container), PodSpec(spec), secrets
-    )
+    await _run_vault_job(org, tasks, ContainerSpec(container), PodSpec(spec), secrets)
 
 
-async def replace_in_vault(
-    access: ConnectedCluster, network: Network, namespace: str, path: str, pairs: Iterable[tuple[bytes, bytes]]
-) -> None:
+async def replace_in_vault(site: RenewalSite, path: str, pairs: Iterable[tuple[bytes, bytes]]) -> None:
     """Replace certificates (old and new PEM) in an entry of Vault. `path` is below the organization's prefix. Can be
     repeated. Raises BevelError."""
-    container, spec = await evaluate_in(access, partial(_find_vault_reader, access.name, namespace))
-    await _run_vault_job(access, network, namespace, [vault_job.replacing_task(path, pairs)], container, spec)
+    container, spec = await evaluate_in(site.access, partial(_find_vault_reader, site.access.name, site.namespace))
+    await _run_vault_job(site, [vault_job.replacing_task(path, pairs)], container, spec)
 
 
 async def _run_vault_job(
-    access: ConnectedCluster,
-    network: Network,
-    namespace: str,
-    tasks: Sequence[str],
-    container: ContainerSpec,
-    spec: PodSpec,
-    secrets: Sequence[str] = (),
+    site: RenewalSite, tasks: Sequence[str], container: ContainerSpec, spec: PodSpec, secrets: Sequence[str] = ()
 ) -> None:
     """Run the Job with image, environment and account of a container that reads from Vault, and its pod's spec."""
-    environment = _read_environment(container)
-    job = vault_job.job(
-        name_job(RENEWAL),
-        namespace,
-        network_labels(network.name),
-        container.image,
-        tasks,
-        environment={name: environment.get(name, "") for name in vault_job.ENVIRONMENT},
-        trust=_find_ca_volume(container, spec),
-        pod=select_scheduling(spec, "serviceAccountName"),
-        secrets=secrets,
-    )
-    refused = vault_job.read_refusals(await read_job_result(access, network, job))
-    if refused:
-        raise renewal_error(f"Vault did not accept the new certificates for namespace {namespace}.", *refused)
+    job = vault_job.build_job(tasks, _read_environment(container), _find_ca_volume(container, spec), secrets)
+    pod = {**select_fields(spec, *SCHEDULING, "affinity", "serviceAccountName"), "automountServiceAccountToken": True}
+    if refused := vault_job.read_refusals(await run_script(site, job, (container.image, pod))):
+        raise renewal_error(f"Vault did not accept the new certificates for namespace {site.namespace}.", *refused)
 
 
 def _find_vault_reader(cluster: str, namespace: str, running: Running) -> tuple[ContainerSpec, PodSpec]:

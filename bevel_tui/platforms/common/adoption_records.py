@@ -10,13 +10,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from bevel_tui.platforms.common.chart_values import text, value
+from bevel_tui.platforms.common.chart_values import ValueReader
 from bevel_tui.platforms.folders import RECORDS
 from bevel_tui.records.steps import Endpoint, ReleaseStep
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class InstalledRelease:
+class InstalledRelease(ValueReader):
     """A Helm release. `values` are the user's values, merged over the chart's `defaults`."""
 
     name: str
@@ -28,18 +28,6 @@ class InstalledRelease:
     manager: str = ""
     #: its objects and hooks as YAML; empty without a record of Helm
     manifest: str = field(default="", repr=False)
-
-    def value(self, path: str, default: object = None) -> Any:
-        """The value at a dotted path. `default` if it is missing or null."""
-        return value(self.values, path, default)
-
-    def text(self, path: str, default: str = "") -> str:
-        """The value at a dotted path as the chart prints it."""
-        return text(self.values, path, default)
-
-    def on(self, path: str, default: bool = False) -> bool:
-        """Whether a switch is on."""
-        return bool(self.value(path, default))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

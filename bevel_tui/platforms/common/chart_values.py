@@ -39,7 +39,26 @@ def text(values: Mapping[str, object], path: str, default: str = "") -> str:
     return format_value(value(values, path, default))
 
 
-class Chart:
+class ValueReader:
+    """Reads the `values` of a planned or an installed release."""
+
+    __slots__ = ()
+    values: Mapping[str, Any]
+
+    def value(self, path: str, default: object = None) -> Any:
+        """The value at a dotted path. `default` if it is missing or null."""
+        return value(self.values, path, default)
+
+    def text(self, path: str, default: str = "") -> str:
+        """The value at a dotted path as the chart prints it."""
+        return text(self.values, path, default)
+
+    def on(self, path: str, default: bool = False) -> bool:
+        """Whether a switch is on."""
+        return bool(self.value(path, default))
+
+
+class Chart(ValueReader):
     """A release step with the names and values that all charts of Bevel use."""
 
     def __init__(self, step: ReleaseStep) -> None:
@@ -58,18 +77,6 @@ class Chart:
     def hashicorp(self) -> bool:
         """Whether keys are stored in HashiCorp Vault, with copies in Secrets."""
         return self.vault == "hashicorp"
-
-    def value(self, path: str, default: object = None) -> Any:
-        """The value at a dotted path, or the chart's default."""
-        return value(self.values, path, default)
-
-    def text(self, path: str, default: str = "") -> str:
-        """The value at a dotted path as the chart prints it."""
-        return text(self.values, path, default)
-
-    def on(self, path: str, default: bool = False) -> bool:
-        """Whether a switch is on."""
-        return bool(self.value(path, default))
 
     @property
     def pull_secret(self) -> str | None:

@@ -157,6 +157,10 @@ def env(values: Mapping[str, str]) -> list[MutableObject]:
     return [{"name": name, "value": value} for name, value in values.items()]
 
 
+def _list_variables(variables: dict[str, str] | Sequence[MutableObject]) -> list[MutableObject]:
+    return env(variables) if isinstance(variables, dict) else list(variables)
+
+
 def secret_env(name: str, secret: str, key: str) -> MutableObject:
     """An environment variable from a key of a Secret."""
     return {"name": name, "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}}
@@ -178,14 +182,13 @@ def container(
     single file of the volume (subPath).
     """
     text = "\n".join(script)
-    variables = [{"name": key, "value": value} for key, value in env.items()] if isinstance(env, dict) else list(env)
     port_entries = [{"name": key, "containerPort": port, "protocol": "TCP"} for key, port in (ports or {}).items()]
     return {
         "name": name,
         "image": image,
         "imagePullPolicy": "IfNotPresent",
         **({"command": ["sh", "-c"], "args": [text]} if text else {}),
-        **({"env": variables} if env else {}),
+        **({"env": _list_variables(env)} if env else {}),
         **({"envFrom": [{"configMapRef": {"name": env_from}}]} if env_from else {}),
         **({"ports": port_entries} if ports else {}),
         **({"volumeMounts": [_volume_mount(volume, path) for volume, path in mounts.items()]} if mounts else {}),

@@ -35,6 +35,16 @@ def domain_of(network: Network, organization: Organization) -> str | None:
     return organization.domain or next((c.domain for c in network.clusters if c.name == organization.cluster), None)
 
 
+def default_subject(name: str) -> str:
+    """The subject of an organization without one in the preset."""
+    return f"O={name.capitalize()},L=51.50/-0.13/London,C=GB"
+
+
+def read_subject(organization: Organization) -> str:
+    """The X.509 subject in a preset's format: ``O=Acme,L=51.50/-0.13/London,C=GB``."""
+    return organization.subject or default_subject(organization.name)
+
+
 #: the first p2p port of each node, by (cluster, namespace, release)
 Ports = Mapping[tuple[str, str, str], int]
 

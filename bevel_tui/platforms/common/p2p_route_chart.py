@@ -6,7 +6,8 @@ must get the node's own certificate.
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common import manifest_builders
+from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.common.ledger_manifests import build_tcp_route
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.steps import ReleaseStep
@@ -23,9 +24,5 @@ def values(host: str, port: int, service: str) -> dict[str, object]:
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """All objects of the chart."""
-    namespace, port = str(step.namespace), int(step.values["port"])
-    mapping = {"port": port, "service": step.values["service"]}
-    return (
-        manifest_builders.tcp_listener(step.release, namespace, port),
-        manifest_builders.ambassador("TCPMapping", step.release, namespace, mapping),
-    )
+    port, service = int(step.values["port"]), step.values["service"]
+    return tuple(build_tcp_route(Chart(step), step.release, step.release, port, service))

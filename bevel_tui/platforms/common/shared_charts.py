@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
+from functools import partial
 
 from bevel_tui.platforms.common import container_changes, manifest_builders
 from bevel_tui.platforms.common.chart_values import Chart
@@ -100,36 +101,27 @@ def first_of_namespace(chart: Chart) -> list[MutableObject]:
 
 def _vault_objects(chart: Chart) -> list[MutableObject]:
     namespace, account = chart.namespace, chart.account
-    pod_labels = {"app": "bevel-vault-mgmt", "app.kubernetes.io/name": "bevel-vault-mgmt"}
-    environment = [
-        *manifest_builders.env(
-            {
-                "VAULT_ADDR": chart.text("global.vault.address"),
-                "VAULT_SECRET_PATH": chart.text("global.vault.secretEngine", "secretsv2"),
-                "KUBERNETES_AUTH_PATH": chart.text("global.vault.authPath", "supplychain"),
-                "VAULT_ROLE": chart.text("global.vault.role", "vault-role"),
-                "VAULT_SA": account,
-                "KUBERNETES_URL": chart.text("global.cluster.kubernetesUrl"),
-                "NAMESPACE": namespace,
-            }
-        ),
-        manifest_builders.secret_env("ROOT_TOKEN", "roottoken", "token"),
+    variables = {
+        "VAULT_ADDR": chart.text("global.vault.address"),
+        "VAULT_SECRET_PATH": chart.text("global.vault.secretEngine", "secretsv2"),
+        "KUBERNETES_AUTH_PATH": chart.text("global.vault.authPath", "supplychain"),
+        "VAULT_ROLE": chart.text("global.vault.role", "vault-role"),
+        "VAULT_SA": account,
+        "KUBERNETES_URL": chart.text("global.cluster.kubernetesUrl"),
+        "NAMESPACE": namespace,
+    }
+    environment = [*manifest_builders.env(variables), manifest_builders.secret_env("ROOT_TOKEN", "roottoken", "token")]
+    build_container = partial(manifest_builders.container, image=ALPINE, env=environment)
+    script = ["# enables the key engine and this namespace's login"]
+    setup = build_container("vault-kubernetes", script=script, mounts={"policies-config": "/policies"})
+    volumes = [
+        *vault_ca(chart),
+        manifest_builders.from_config_map("policies-config", _POLICIES, "policies-config.json"),
     ]
-    setup = manifest_builders.container(
-        "vault-kubernetes",
-        ALPINE,
-        script=["# enables the key engine and this namespace's login"],
-        env=environment,
-        mounts={"policies-config": "/policies"},
-    )
-    policies = manifest_builders.from_config_map("policies-config", _POLICIES, "policies-config.json")
+    pod_labels = {"app": "bevel-vault-mgmt", "app.kubernetes.io/name": "bevel-vault-mgmt"}
     pull_secret = chart.value("bevel-vault-mgmt.image.pullSecret")
-    template = manifest_builders.pod(
-        pod_labels, account, [setup], volumes=[*vault_ca(chart), policies], pull_secret=pull_secret
-    )
-    cleanup = manifest_builders.container(
-        "vault-cleanup", ALPINE, script=["# removes policy and login"], env=environment
-    )
+    template = manifest_builders.pod(pod_labels, account, [setup], volumes=volumes, pull_secret=pull_secret)
+    cleanup = build_container("vault-cleanup", script=["# removes policy and login"])
     cleanup_labels = {"app.kubernetes.io/name": "bevel-vault-mgmt-job-cleanup"}
     return [
         manifest_builders.cluster_role_binding(

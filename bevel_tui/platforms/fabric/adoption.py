@@ -13,6 +13,8 @@ from bevel_tui.platforms.common.adoption_records import (
     InstalledRelease,
     as_planned,
     given_names,
+    name_single,
+    put_first,
 )
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS, channel_participation
@@ -57,7 +59,7 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
             f"there is no fabric-genesis release in {place_names}; add the context of the organization that has this release"
         )
     genesis = founder.of("fabric-genesis")[0]
-    places = sorted(places, key=lambda place: place is not founder)
+    places = put_first(founder, places)
     version, unknown = _find_closest_version(genesis, places)
     participants = _list_participants(genesis, places)
     members = tuple(_describe_member(place, participants, is_founder=place is founder) for place in places)
@@ -155,11 +157,11 @@ def _find_given_names(place: AdoptedNamespace, channels: Iterable[str], *, is_fo
     names: dict[str, str] = {}
     for chart, planned in planned_names.items():
         names |= given_names(planned, [release.name for release in place.of(chart)])
-    names |= given_names(["genesis"], [release.name for release in place.of("fabric-genesis")[:1]])
+    names |= name_single("genesis", place.of("fabric-genesis"))
     joins = {(join.text("peer.name", "peer0"), _joined_channel(join)): join for join in place.of("fabric-channel-join")}
     for channel, peer in product(channels, peers):
         if join := joins.get((names.get(peer, peer), channel)):
-            names |= given_names([join_name(peer, channel)], [join.name])
+            names |= name_single(join_name(peer, channel), [join])
     return names
 
 

@@ -38,7 +38,7 @@ def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: 
 def _find_staying_definitions(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
     wanted_places, wanted_names = dict(list_places(wanted)), {chaincode.name for chaincode in chaincodes(wanted)}
     for place, chaincode in list_places(past.applied):
-        is_running = chaincode.name in wanted_names or not _has_server(chaincode)
+        is_running = chaincode.name in wanted_names or not chaincode.server_image
         if place in recorded and place not in wanted_places and is_running:
             sentence = (
                 f"{chaincode.name} stays committed on channel {chaincode.channel}: Fabric cannot remove a chaincode"
@@ -156,12 +156,8 @@ def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterat
 
 def _find_removed_servers(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
     """A committed chaincode stays on its channel, also without its servers."""
-    served = {
-        chaincode.name
-        for network in (past.deployed, past.applied)
-        for chaincode in chaincodes(network)
-        if _has_server(chaincode)
-    }
+    former = chaincodes(past.applied)
+    served = {chaincode.name for chaincode in (*chaincodes(past.deployed), *former) if chaincode.server_image}
     served &= {place.partition("/")[0] for place in recorded}
     wanted_chaincodes = {chaincode.name: chaincode for chaincode in chaincodes(wanted)}
     staying = {organization.name for organization in wanted.organizations}
@@ -170,16 +166,7 @@ def _find_removed_servers(past: PermanentFacts, recorded: Definitions, wanted: N
             sentence = f"calls of {name} will fail: it stays committed, but its servers are removed"
             yield make_effect("calls-fail", name, sentence, "warning")
             continue
-        before = {
-            member
-            for chaincode in chaincodes(past.applied)
-            if chaincode.name == name
-            for member in chaincode.organizations
-        }
+        before = {member for chaincode in former if chaincode.name == name for member in chaincode.organizations}
         if without := sorted(before & staying - set(wanted_chaincodes[name].organizations)):
             sentence = f"calls of {name} will fail at the peers of {', '.join(without)}, whose server is removed"
             yield make_effect("calls-fail", name, sentence, "warning")
-
-
-def _has_server(chaincode: Chaincode) -> bool:
-    return chaincode.external is not None and chaincode.external.image is not None

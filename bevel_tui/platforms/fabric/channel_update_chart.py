@@ -45,18 +45,18 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     ]
     makes, submits, joins = chart.on("update.makes"), chart.on("update.submits"), chart.on("update.joins")
     script = make_script(makes=makes, submits=submits, joins=joins, subject=_find_subject(chart)).splitlines()
-    env = manifest_builders.env(_list_variables(chart))
+    env = _list_variables(chart)
     update = manifest_builders.container("channel-update", chart.tools_image, script=script, env=env, mounts=mounts)
     keep = manifest_builders.container(
         "keep",
         shared_charts.ALPINE,
         script=read_keeping_script().splitlines(),
-        env=manifest_builders.env({"NAME": release, "NAMESPACE": namespace}),
+        env={"NAME": release, "NAMESPACE": namespace},
         mounts={"work": "/work"},
     )
     labels = chart.build_labels(release, "fabric-channel-update-job", CHART)
     template = chart.build_pod(labels, keep, init=[update], volumes=volumes)
-    return shared_charts.with_placement([manifest_builders.job(release, namespace, template, backoff=6)], chart)
+    return shared_charts.with_placement([chart.build_job(release, template)], chart)
 
 
 def _find_subject(chart: FabricChart) -> str:

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import re
+from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.fabric.images import BEVEL_CA, BEVEL_TOOLS
 from bevel_tui.platforms.fabric.patch_names import NO_GRPC_WEB, OPERATIONS_ROUTE, PEER_WAIT
 from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
 #: as in the charts; `images` has those of a network
@@ -39,6 +41,7 @@ INIT_ONCE_LINE = 'case "${SAID}" in *"is already initialized but called as init"
 #: the paths of an operations service that `check` and `ledger` read through the gateway
 PUBLIC_OPERATIONS = ("/healthz", "/metrics")
 CRYPTO = "/opt/gopath/src/github.com/hyperledger/fabric/crypto"
+_SPECIAL = re.compile(r"[^A-Za-z0-9_.,:/@%+=-]")
 Parts = Sequence[MutableObject]
 
 
@@ -67,6 +70,20 @@ class FabricChart(Chart):
             labels, self.account, containers, init=init, volumes=volumes, pull_secret=self.pull_secret
         )
 
+    def build_job(self, name: str, template: MutableObject) -> MutableObject:
+        """A Job with the charts' usual number of retries."""
+        return manifest_builders.job(name, self.namespace, template, backoff=6)
+
+    def build_config_map(self, name: str, data: Mapping[str, str | ChartFile]) -> MutableObject:
+        """A ConfigMap in the release's namespace."""
+        return manifest_builders.config_map(name, self.namespace, data)
+
+    def build_ingress(self, name: str, *routes: tuple[str, str, int], passthrough: bool) -> MutableObject:
+        """An Ingress of the release's class. `routes` are (host, Service, port)."""
+        return manifest_builders.ingress(
+            name, self.namespace, routes, passthrough=passthrough, ingress_class=self.ingress_class
+        )
+
     def build_claim(self, name: str, size_path: str = "storage.size") -> MutableObject:
         """A claim template with the release's StorageClass."""
         size = self.text(size_path, "512Mi")
@@ -74,7 +91,7 @@ class FabricChart(Chart):
 
     def build_certificates_init(self, *script: str, **variables: str) -> MutableObject:
         """The init container that fetches keys and certificates from Secrets or from Vault."""
-        env = manifest_builders.env({**self.vault_env, "MOUNT_PATH": "/secret", **variables})
+        env = {**self.vault_env, "MOUNT_PATH": "/secret", **variables}
         mounts = {"certificates": "/secret", "scripts-volume": "/scripts"}
         return manifest_builders.container(
             "certificates-init", shared_charts.ALPINE, script=script, env=env, mounts=mounts
@@ -125,26 +142,34 @@ def list_admin_msp_items(folder: str = "") -> list[MutableObject]:
     return [{"key": key, "path": f"{folder}{key}/{file}"} for key, file in ADMIN_MSP]
 
 
+def invoke_arguments(arguments: Iterable[str] | None) -> str:
+    """The elements of a JSON list, written so that the chart's script does not change them.
+
+    The script puts the text between brackets and evaluates the whole command. Each quote therefore needs a backslash,
+    and characters with a meaning for the shell or for Kubernetes' environment variables are JSON escapes.
+    """
+    return ",".join(f'\\"{_SPECIAL.sub(_escape_character, argument)}\\"' for argument in arguments or ())
+
+
+def _escape_character(character: re.Match[str]) -> str:
+    units = character[0].encode("utf-16-be", "surrogatepass")
+    return "".join(f"\\\\u{units[i : i + 2].hex()}" for i in range(0, len(units), 2))
+
+
 def ingresses(chart: FabricChart, grpc: int) -> list[MutableObject]:
     if chart.proxy != "haproxy":
         return []
     release, namespace = chart.release, chart.namespace
     zone = f"{namespace}.{chart.suffix}"
     proxy_routes = [] if NO_GRPC_WEB in chart.step.patches else [(f"{release}-proxy.{zone}", release, 7443)]
-    routes = [(f"{release}.{zone}", release, grpc), *proxy_routes]
-    ingress = manifest_builders.ingress(release, namespace, routes, passthrough=True, ingress_class=chart.ingress_class)
+    ingress = chart.build_ingress(release, (f"{release}.{zone}", release, grpc), *proxy_routes, passthrough=True)
     return [ingress, operations_ingress(chart, release)]
 
 
 def operations_ingress(chart: FabricChart, service: str) -> MutableObject:
     """The route to the operations service behind the Service with this name."""
-    ingress = manifest_builders.ingress(
-        f"{chart.release}-ops",
-        chart.namespace,
-        [(f"{service}-ops.{chart.namespace}.{chart.suffix}", service, 9443)],
-        passthrough=False,
-        ingress_class=chart.ingress_class,
-    )
+    host = f"{service}-ops.{chart.namespace}.{chart.suffix}"
+    ingress = chart.build_ingress(f"{chart.release}-ops", (host, service, 9443), passthrough=False)
     if OPERATIONS_ROUTE in chart.step.patches:
         routes = ingress["spec"]["rules"][0]["http"]
         routes["paths"] = [{**routes["paths"][0], "path": path, "pathType": "Exact"} for path in PUBLIC_OPERATIONS]

@@ -54,7 +54,7 @@ def _build_endorsement(
 def _build_endorser(nodes: Sequence[LedgerNode], chaincode: Chaincode | None) -> NodeQuorum:
     """An organization endorses with one of its peers, and with its server of the chaincode if it has one."""
     peers = NodeQuorum(1, tuple(node for node in nodes if node.role == "peer"))
-    if not (chaincode and chaincode.external and chaincode.external.image):
+    if not (chaincode and chaincode.server_image):
         return peers
     return NodeQuorum(2, (peers, *(node for node in nodes if node.release == f"cc-{chaincode.name}")))
 

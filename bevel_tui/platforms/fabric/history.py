@@ -12,9 +12,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
-from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
     NamesByChannel,
@@ -78,9 +77,8 @@ def _presume(past: PermanentFacts) -> ChannelHistory:
     ledger = channels_of(past)
     if not ledger.is_presumed:
         return ledger
-    return replace(
-        ledger, definitions=committed.presume_definitions(ledger.definitions, past.applied), is_presumed=False
-    )
+    definitions = committed.presume_definitions(ledger.definitions, past.applied)
+    return replace(ledger, definitions=definitions, is_presumed=False)
 
 
 def _confirm(ledger: ChannelHistory, states: set[State]) -> ChannelHistory:
@@ -225,7 +223,7 @@ def _settle_complete_run(ledger: ChannelHistory, applied: Network) -> ChannelHis
 
 
 def _find(past: PermanentFacts, releases: Releases, organization: Organization, release: str) -> Installed:
-    return releases.get(release_id(organization.cluster, namespace_of(past.applied, organization), release), _UNSEEN)
+    return releases.get(identify_release(past.applied, organization, release), _UNSEEN)
 
 
 def _settle_update(past: PermanentFacts, releases: Releases, update: Update) -> tuple[Update, ...]:

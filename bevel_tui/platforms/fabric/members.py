@@ -10,6 +10,7 @@ from bevel_tui.platforms.common.membership import Member, Membership
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
+from bevel_tui.platforms.common.renewal.renewal_records import read_public_key
 from bevel_tui.platforms.fabric.channel_members import UpdatePlanner, name_list
 from bevel_tui.platforms.fabric.history import ChannelHistory, plan_changes, read_facts
 from bevel_tui.platforms.fabric.names import channels
@@ -66,8 +67,4 @@ def find_key(
 
 def hash_public_key(certificate: bytes) -> str:
     """The SHA-256 of the public key in a certificate (PEM), by which Raft knows a consenter. Raises ValueError."""
-    from cryptography import x509
-    from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-
-    key = x509.load_pem_x509_certificate(certificate).public_key()
-    return hashlib.sha256(key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).hexdigest()
+    return hashlib.sha256(read_public_key(certificate)).hexdigest()

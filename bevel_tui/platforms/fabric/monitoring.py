@@ -13,34 +13,34 @@ from bevel_tui.platforms.common.monitoring import alert_rules, grafana_dashboard
 from bevel_tui.platforms.common.monitoring.alert_rules import build_alert, select_network
 from bevel_tui.platforms.common.monitoring.grafana_dashboard import CLUSTERS, Panel
 from bevel_tui.platforms.common.monitoring.monitoring_chart import MetricsPort
+from bevel_tui.platforms.fabric.channel_members import list_orderers
 from bevel_tui.platforms.fabric.expected import manifests
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
-from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView, MutableObject, Object
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import ReleaseStep, Step
 
 CHART = "fabric-monitoring"
+_NODE_CHARTS = ("fabric-orderernode", "fabric-peernode")
 #: the operations services [fabric-peernode and fabric-orderernode, templates/configmap.yaml]
-PORTS = (MetricsPort("fabric-orderernode", 9443), MetricsPort("fabric-peernode", 9443))
+PORTS = tuple(MetricsPort(chart, 9443) for chart in _NODE_CHARTS)
 
 _CHANNEL = "by (bevel_network, channel)"
 
 
-def build_step(network: Network, organization: Organization, planned: Sequence[ReleaseStep]) -> ReleaseStep | None:
-    """The release with an organization's monitoring. None if the preset has none."""
+def plan_steps(network: Network, planned: Sequence[Step]) -> Iterator[ReleaseStep]:
+    """The release with the monitoring of each organization that has nodes, if the preset has monitoring."""
     if network.monitoring is None:
-        return None
-    charts = {port.chart for port in PORTS}
-    nodes = [step for step in planned if step.chart in charts]
-    targets = monitoring_chart.find_targets(
-        network, organization, nodes, PORTS, {step.id: manifests(step) for step in nodes}
-    )
-    ledger = {"orderers": sum(fabric_roles(member).orderers for member in network.organizations)}
-    step = monitoring_chart.build_step(network, organization, CHART, nodes, targets, ledger)
-    if step is None:
-        return None
-    step = monitoring_chart.add_verdict_facts(step, spanningChannels=_list_spanning_channels(network))
-    return monitoring_chart.finish_step(step, build_manifests(step))
+        return
+    all_nodes = [step for step in planned if isinstance(step, ReleaseStep) and step.chart in _NODE_CHARTS]
+    rendered = {step.id: manifests(step) for step in all_nodes}
+    ledger = {"orderers": len(list_orderers(network))}
+    for organization in network.organizations:
+        nodes = [step for step in all_nodes if step.organization == organization.name]
+        targets = monitoring_chart.find_targets(network, organization, nodes, PORTS, rendered)
+        if step := monitoring_chart.build_step(network, organization, CHART, nodes, targets, ledger):
+            step = monitoring_chart.add_verdict_facts(step, spanningChannels=_list_spanning_channels(network))
+            yield monitoring_chart.finish_step(step, build_manifests(step))
 
 
 def _list_spanning_channels(network: Network) -> list[str]:

@@ -245,13 +245,18 @@ class Chaincode(Model):
         """Whether `version` has the form that a deployment computes from `source`."""
         return re.fullmatch(r"h[0-9a-f]{9}", self.version) is not None
 
+    @property
+    def server_image(self) -> str | None:
+        """The image of the server that bevel-tui runs for it. With `source`, only `names.chaincodes` have it."""
+        return self.external.image if self.external else None
+
     @model_validator(mode="after")
     def _check_code(self) -> Chaincode:
         if [self.source, self.repository, self.external].count(None) != 2:
             raise ValueError("exactly one of source, repository and external must be specified")
         if self.channel and self.channels:
             raise ValueError("specify either channel or channels")
-        if self.env and self.source is None and not (self.external and self.external.image):
+        if self.env and self.source is None and not self.server_image:
             raise ValueError("env is only for a server that bevel-tui runs: a chaincode with source or external.image")
         if self.source is None and self.registry is not None:
             raise ValueError("registry is only for a chaincode with source")

@@ -124,7 +124,11 @@ async def test_a_refused_token_is_told_and_not_shown(address: str, monkeypatch: 
     wanted = with_vault(address)
     with pytest.raises(BevelError) as refused:
         await vault_secrets.read(wanted, wanted.organizations[0])
-    assert "rejects the token" in refused.value.message and "wrong-token" not in str(refused.value)
+    assert (
+        "403" in refused.value.message
+        and "vault.token" in str(refused.value.remedy)
+        and "wrong-token" not in str(refused.value)
+    )
 
 
 async def test_another_address_or_none_can_be_named(address: str) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.operations.backup.decide.volume_nodes import list_volume_nodes
+from bevel_tui.operations.backup.decide.decide_volumes import list_volume_nodes
 from bevel_tui.records.objects import Workload
 
 

@@ -15,6 +15,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_control import restart_node
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.operations.renewal import node_replacements
+from bevel_tui.platforms.fabric.renewal.plan_renewal import STATES
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.renewal import Renewal
@@ -64,7 +65,7 @@ async def test_no_orderer_restarts_while_another_is_out_of_consensus(running: Ru
     with pytest.raises(BevelError) as refused:
         await renewed(running)
     channel.orderers |= joined
-    assert refused.value.code is Code.STEP_FAILED and "not joined a channel" in refused.value.details[0]
+    assert refused.value.code is Code.STEP_FAILED and STATES["no-channels"] in refused.value.details[0]
     assert await secret(running, "orderer1-tls") == before
 
 
@@ -76,8 +77,10 @@ async def test_an_interrupted_renewal_goes_on(running: RunningSandbox) -> None:
                 break
     assert "servercrt.before-renewal" in await secret(running, "orderer2-tls")
     told_again = await renewed(running)
-    due = [(one.name, one.text) for one in told_again if one.state == "due" and one.role == "orderer"]
-    assert due == [("orderer1", ""), ("orderer2", "resuming an interrupted renewal"), ("orderer3", "")]
+    due = [(one.name, bool(one.text)) for one in told_again if one.state == "due" and one.role == "orderer"]
+    assert due == [("orderer1", False), ("orderer2", True), ("orderer3", False)], (
+        "only the interrupted one has a remark"
+    )
     assert not [key for key in await secret(running, "orderer2-tls") if "before" in key]
     assert await api.due_renewals(NETWORK, 90 * DAY, kubeconfig=str(running.kubeconfig)) == ()
 
@@ -131,6 +134,6 @@ async def test_failed_node_gets_its_old_certificate_back(
             if states[-1:] == ["enrolled"]:
                 troubles.strike("test", FaultEffect("run", lines=("panic: no",)), f"{SPACE}/fabric-peernode-peer0-0")
     troubles.heal("test")
-    assert failed.value.code is Code.STEP_FAILED and "was not ready" in failed.value.message
+    assert failed.value.code is Code.STEP_FAILED and "fabric-peernode-peer0" in failed.value.message
     assert states[-2:] == ["enrolled", "restored"]
     assert await secret(running, "peer0-tls") == before

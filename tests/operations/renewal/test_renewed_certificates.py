@@ -7,7 +7,7 @@ import base64
 import pytest
 
 from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, HeldCertificate, RenewedNode, find_refusal
-from bevel_tui.platforms.fabric.renewal.plan_renewal import identities, job, read
+from bevel_tui.platforms.fabric.renewal.plan_renewal import build_renewal_job, identities, read_results
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
     issue_again,
@@ -56,10 +56,9 @@ def test_the_log_is_read_without_other_lines() -> None:
         'bevel-tui: node orderer1 no-consenter [{"name":"allchannel","consensusRelation":"follower"}]',
         "bevel-tui: end",
     )
-    found = read(lines)
-    assert found.certificates == {1: OLD} and "Authentication" in found.refusals[0] and found.complete
+    found = read_results(lines)
+    assert found.certificates == {1: OLD} and "Authentication" in found.refusals[0]
     assert found.nodes["orderer1"][0] == "no-consenter"
-    assert not read(lines[:-1]).complete
 
 
 def test_the_job_mounts_no_key_of_the_ca() -> None:
@@ -67,7 +66,9 @@ def test_the_job_mounts_no_key_of_the_ca() -> None:
         Enrolment(0, "orderer1.org", "", "orderer1-msp", "signcerts", "keystore"),
         RenewedNode("orderer1", "o", 7050),
     ]
-    spec = job("renewal", "org", {}, "image", tasks, ca_host="ca.org")["spec"]["template"]["spec"]
+    spec = build_renewal_job("org", tasks, "ca.org").build("renewal", "org", {}, "image", {})["spec"]["template"][
+        "spec"
+    ]
     ca = next(volume["secret"] for volume in spec["volumes"] if volume["name"] == "ca")
     assert ca["items"] == [{"key": "tls.crt", "path": "tls.crt"}]
     assert spec["automountServiceAccountToken"] is False

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from bevel_tui.network.model import Network
@@ -34,7 +34,7 @@ def plan_steps(network: Network, organization: str) -> tuple[Step, ...]:
         return ()
 
 
-def produced_objects(steps: tuple[Step, ...]) -> Iterator[Produced]:
+def produced_objects(steps: Iterable[Step]) -> Iterator[Produced]:
     """The objects that the steps create and that no chart would create again with the same content."""
     for step in steps:
         if isinstance(step, ReleaseStep):

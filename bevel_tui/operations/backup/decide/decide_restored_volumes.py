@@ -1,19 +1,34 @@
-"""Which volumes of a backup a restore creates, and with which StorageClasses."""
+"""Which volumes of a backup a restore creates, and with which StorageClasses.
+
+A volume with a StorageClass of its cluster gets a class of the new cluster. Other volumes name the StorageClass of their
+release, which the deployment creates later from the settings of the new cluster. Driver, zones and encryption keys of the
+lost cluster may not exist there. So a temporary class with the name provides the volumes, and is deleted when they are bound.
+"""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 
+from bevel_tui.clusters.survey.providers import DEFAULT_CLASS
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
-from bevel_tui.operations.backup.decide.storage_classes import assign_cluster_classes, list_temporary_classes
-from bevel_tui.plan.running.running import Running, UnknownKind, apply_to_each
+from bevel_tui.operations.object_parts import select_fields
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.common.release_steps import secret_steps
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED
-from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.network import Storage
+from bevel_tui.records.objects import JsonField, JsonView, KubeObject, Object
 from bevel_tui.records.steps import ObjectRef, SecretStep
+
+_VERSION = "storage.k8s.io/v1"
+#: label of a temporary class
+_TEMPORARY = "bevel-tui.dev/restore"
+#: the parts of a class that decide how and where a volume is created
+_SETTINGS = ("provisioner", "parameters", "allowedTopologies", "mountOptions", "volumeBindingMode")
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,8 +54,8 @@ def decide_restored_volumes(
         else:
             notes.append(_describe_existing_volume(volume, claim))
     storage = next((each.storage for each in network.clusters if each.name == cluster), None)
-    missing = assign_cluster_classes(running, cluster, missing, storage, storage_class)
-    classes = list_temporary_classes(running, cluster, missing, storage, storage_class)
+    missing = _assign_cluster_classes(running, cluster, missing, storage, storage_class)
+    classes = _list_temporary_classes(running, cluster, missing, storage, storage_class)
     if any(volume.snapshot for volume in missing):
         _require_snapshot_controller(running, cluster)
     pull_secrets = [
@@ -55,8 +70,8 @@ def list_pull_secrets(network: Network, organization: str) -> list[SecretStep]:
     """The step for the Secret with the login of a private registry, if the network has one."""
     if network.registry is None:
         return []
-    org = next(candidate for candidate in network.organizations if candidate.name == organization)
-    return [step for step in secret_steps(network, org) if step.name == network.registry.pull_secret]
+    steps = secret_steps(network, find_organization(network, organization))
+    return [step for step in steps if step.name == network.registry.pull_secret]
 
 
 def _describe_existing_volume(volume: SavedVolume, claim: KubeObject) -> str:
@@ -78,3 +93,131 @@ def _require_snapshot_controller(running: Running, cluster: str) -> None:
             remedy="Install the external-snapshotter and the storage driver that created the snapshots. To restore without "
             "volumes, add: --without-volumes",
         ) from None
+
+
+class _StorageClass(KubeObject):
+    provisioner = JsonField(JsonView.text, "provisioner")
+
+    @property
+    def is_default(self) -> bool:
+        return self.annotations.get(DEFAULT_CLASS) == "true"
+
+    @property
+    def settings(self) -> Object:
+        return select_fields(self, *_SETTINGS)
+
+
+def _assign_cluster_classes(
+    running: Running, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
+) -> list[SavedVolume]:
+    """The volumes with a class that this cluster has, except those with the class of their release.
+
+    The first that exists is used: `chosen`, the volume's own class, the preset's class, the default class, any class with
+    the driver of a snapshot. Raises BevelError(usage) if the cluster has no suitable class.
+    """
+    try:
+        classes = _order_classes(running.list(cluster, _VERSION, "StorageClass"))
+    except Forbidden:
+        return [_with_class(volume, chosen) if chosen else volume for volume in volumes]
+    assigned = []
+    for volume in volumes:
+        if _has_release_class(volume) or not (_get_class_name(volume) or chosen):
+            assigned.append(volume)
+            continue
+        usable, fallbacks = _list_usable_classes(volume, classes)
+        names = [chosen] if chosen else [_get_class_name(volume), storage.class_name if storage else None, *fallbacks]
+        name = next((name for name in names if name in usable), None)
+        if name is None:
+            raise _unsuitable_class_error(running, cluster, f"StorageClass {names[0]} for {volume.name}", usable)
+        assigned.append(_with_class(volume, name))
+    return assigned
+
+
+def _list_usable_classes(volume: SavedVolume, classes: Sequence[_StorageClass]) -> tuple[list[str], list[str]]:
+    """The names of the classes that can provide a volume, and of those that are used without being named."""
+    if volume.snapshot and (names := [item.name for item in classes if item.provisioner == volume.snapshot["driver"]]):
+        return names, names
+    # a class of Kubernetes' former drivers has another provisioner than its volumes
+    return [item.name for item in classes], [item.name for item in classes if item.is_default]
+
+
+def _get_class_name(volume: SavedVolume) -> str:
+    return KubeObject(volume.claim).spec.text("storageClassName")
+
+
+def _has_release_class(volume: SavedVolume) -> bool:
+    """Whether a chart has created the volume's class. [bevel-storageclass/templates/_helpers.tpl]"""
+    return _get_class_name(volume).endswith(f"storage-{volume.release}")
+
+
+def _with_class(volume: SavedVolume, name: str) -> SavedVolume:
+    return replace(volume, claim={**volume.claim, "spec": {**volume.claim["spec"], "storageClassName": name}})
+
+
+def _order_classes(classes: Iterable[Object]) -> list[_StorageClass]:
+    """The default classes first, and the newest first among equals, because Kubernetes uses the newest default class."""
+    by_age = sorted(map(_StorageClass, classes), key=lambda item: item.meta.text("creationTimestamp"), reverse=True)
+    return sorted(by_age, key=lambda item: not item.is_default)
+
+
+def _list_temporary_classes(
+    running: Running, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
+) -> list[Object]:
+    """The classes that the cluster lacks for these volumes.
+
+    `storage` are the preset's settings, and `chosen` is the class of the cluster that the user names for new volumes.
+    Raises BevelError(usage) if the cluster has no suitable class.
+    """
+    volumes = [volume for volume in volumes if _has_release_class(volume)]
+    if not volumes:
+        return []
+    present = map(_StorageClass, running.list(cluster, _VERSION, "StorageClass"))
+    lasting = {item.name: item for item in present if _TEMPORARY not in item.labels}
+    if chosen is not None and chosen not in lasting:
+        raise _unsuitable_class_error(running, cluster, f"StorageClass {chosen}", lasting)
+    temporary: dict[str, Object] = {}
+    for volume in volumes:
+        name = _get_class_name(volume)
+        if name in lasting or name in temporary:
+            continue
+        settings = settings_for(volume, storage, list(lasting.values()), chosen)
+        if settings is None:
+            raise _unsuitable_class_error(running, cluster, f"default StorageClass for volume {volume.name}", lasting)
+        meta = {"name": name, "labels": {_TEMPORARY: "unfinished"}}
+        temporary[name] = {"apiVersion": _VERSION, "kind": "StorageClass", "metadata": meta, **settings}
+    return list(temporary.values())
+
+
+def settings_for(
+    volume: SavedVolume, storage: Storage | None, classes: Sequence[Object], chosen: str | None
+) -> Object | None:
+    """The settings for a new volume. None if the cluster has no suitable class.
+
+    The first that exists is used: the class that the user names; for a snapshot, a class with its driver; the class or
+    driver that the preset names; the default class; a class with the driver of the lost cluster.
+    """
+    saved, ordered = _StorageClass(volume.storage_class), _order_classes(classes)
+    by_name = {item.name: item.settings for item in ordered}
+    by_driver = {item.provisioner: item.settings for item in reversed(ordered)}
+    if chosen is not None:
+        settings = by_name.get(chosen, {})
+    elif volume.snapshot:
+        driver = volume.snapshot["driver"]
+        settings = by_driver.get(driver, {"provisioner": driver, "volumeBindingMode": "WaitForFirstConsumer"})
+    elif storage and storage.class_name in by_name:
+        settings = by_name[storage.class_name]
+    elif storage and storage.provisioner in by_driver:
+        settings = {**by_driver[storage.provisioner], "parameters": dict(storage.parameters)}
+    elif ordered and ordered[0].is_default:
+        settings = ordered[0].settings
+    elif saved.provisioner in by_driver:
+        settings = by_driver[saved.provisioner]
+    else:
+        return None
+    return {**settings, "reclaimPolicy": saved["reclaimPolicy"]} if "reclaimPolicy" in saved else settings
+
+
+def _unsuitable_class_error(running: Running, cluster: str, missing: str, names: Iterable[str]) -> BevelError:
+    message = f"The cluster in context {running.clusters[cluster].context!r} has no {missing}."
+    remedy = f"Specify a StorageClass with --storage-class. Available: {', '.join(sorted(names)) or 'no StorageClass'}"
+    return BevelError(Code.USAGE, message, remedy=remedy)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from itertools import chain
@@ -10,15 +10,20 @@ from typing import Literal
 
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.backup.backup_file import SavedVolume
-from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode, list_volume_nodes
+from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import volume_marks
 from bevel_tui.plan.running.rights import MissingRights, Permission, describe_needs, render_roles
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.running.running_values import FLUX_NAME
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.records.argocd import application_of
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
-from bevel_tui.records.steps import ObjectRef, Step
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.records.text.shell import kubectl, quoted
 
 #: with ``snapshot``, files are copied if the storage driver has no snapshots
 Method = Literal["copy", "snapshot"]
@@ -35,15 +40,18 @@ _RIGHTS = {
     ("", "persistentvolumeclaims"): ("get",),
     ("apps", "statefulsets"): ("patch", "watch"),
 }
+_OF_RELEASE = "meta.helm.sh/release-name"
+#: label with the namespace of the HelmRelease that an object belongs to
+_FLUX_NAMESPACE = "helm.toolkit.fluxcd.io/namespace"
 
 
 @dataclass(frozen=True, slots=True)
 class NodeCopy:
-    """The volumes of one node, by claim. `snapshot_classes` is None if their files are copied."""
+    """The volumes of one node, by claim. `snapshot_classes` is empty if their files are copied."""
 
     node: VolumeNode
     volumes: Mapping[str, SavedVolume]
-    snapshot_classes: Mapping[str, str] | None
+    snapshot_classes: Mapping[str, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,10 +106,8 @@ def require_rights(running: Running, cluster: str, namespace: str, method: Metho
     required = {Permission(namespace, *resource, verb) for resource, verbs in _RIGHTS.items() for verb in verbs}
     useful = {Permission(None, "storage.k8s.io", "storageclasses", "get")}
     if method == "snapshot" and _find_snapshot_classes(running, cluster):
-        required |= {
-            Permission(namespace, SNAPSHOTS, "volumesnapshots", verb)
-            for verb in ("create", "get", "list", "watch", "delete")
-        }
+        verbs = ("create", "get", "list", "watch", "delete")
+        required |= {Permission(namespace, SNAPSHOTS, "volumesnapshots", verb) for verb in verbs}
         # to keep them when their cluster is gone
         required.add(Permission(None, SNAPSHOTS, "volumesnapshotcontents", "patch"))
         useful.add(Permission(None, "", "persistentvolumes", "get"))  # without it, files are copied
@@ -121,7 +127,7 @@ def _plan_copy(running: Running, method: Method, node: VolumeNode) -> NodeCopy:
     by_driver = _find_snapshot_classes(running, node.cluster) if method == "snapshot" else {}
     drivers = {name: _find_driver(running, node.cluster, claim) if by_driver else "" for name, claim in claims.items()}
     if not by_driver.keys() >= set(drivers.values()):
-        return NodeCopy(node, volumes, None)
+        return NodeCopy(node, volumes, {})
     return NodeCopy(node, volumes, {name: by_driver[driver] for name, driver in drivers.items()})
 
 
@@ -162,7 +168,7 @@ def _describe_volume(running: Running, node: VolumeNode, claim: KubeObject) -> S
     mark = volume_marks.read_mark(claim, volume_marks.find_pod(claim, pods))
     if mark is not None:  # a restored volume must tell which versions can read it
         metadata.setdefault("annotations", {})[volume_marks.ANNOTATION] = volume_marks.format_mark(mark)
-    spec = _select_fields(claim.spec, ("accessModes", "resources", "storageClassName", "volumeMode"))
+    spec = select_fields(claim.spec, "accessModes", "resources", "storageClassName", "volumeMode")
     saved_claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
     name, saved_class = claim.spec.text("storageClassName"), None
     if name and (live := _get_if_allowed(running, node.cluster, ObjectRef(_CLASS, "StorageClass", name))):
@@ -170,10 +176,95 @@ def _describe_volume(running: Running, node: VolumeNode, claim: KubeObject) -> S
     return SavedVolume(release=node.release, claim=saved_claim, storage_class=saved_class)
 
 
-def _select_fields(fields: Object, names: Iterable[str]) -> MutableObject:
-    return {name: fields[name] for name in names if fields.get(name)}
-
-
 def _select_metadata(obj: KubeObject) -> MutableObject:
     annotations = {key: text for key, text in obj.annotations.items() if key.startswith(_KEPT_ANNOTATIONS)}
-    return _select_fields({**obj.meta, "annotations": annotations}, ("name", "namespace", "labels", "annotations"))
+    return select_fields({**obj.meta, "annotations": annotations}, "name", "namespace", "labels", "annotations")
+
+
+@dataclass(frozen=True, slots=True)
+class VolumeNode:
+    """A release whose pods have volumes. `chart` is empty if the release is not in the plan."""
+
+    cluster: str
+    organization: str
+    namespace: str
+    release: str
+    chart: str
+    workloads: tuple[Workload, ...]
+
+    @property
+    def id(self) -> str:
+        """The id of its release's step."""
+        return release_id(self.cluster, self.namespace, self.release)
+
+    @property
+    def claims(self) -> tuple[str, ...]:
+        """The names of the PersistentVolumeClaims."""
+        return tuple(dict.fromkeys(claim for workload in self.workloads for claim in _list_claims(workload)))
+
+    @property
+    def replicas(self) -> dict[ObjectRef, int]:
+        """The number of pods of each workload while the node runs."""
+        return {
+            ObjectRef("apps/v1", workload.kind, workload.name, self.namespace): _count_pods(workload)
+            for workload in self.workloads
+        }
+
+    @property
+    def pod_spec(self) -> Object:
+        """The spec of the first workload's pods."""
+        return self.workloads[0].pod_spec.json
+
+    @property
+    def is_left_stopped(self) -> bool:
+        """Whether an interrupted backup has stopped the node."""
+        return any(STOPPED in workload.labels for workload in self.workloads)
+
+
+def list_volume_nodes(
+    organization: str, cluster: str, namespace: str, workloads: Iterable[Workload], steps: Sequence[Step]
+) -> list[VolumeNode]:
+    """The nodes among a namespace's StatefulSets and Deployments, in reverse order of installation.
+
+    Nodes are thus copied before those that they depend on.
+    """
+    releases = [s for s in steps if isinstance(s, ReleaseStep) and (s.cluster, s.namespace) == (cluster, namespace)]
+    order = {step.release: number for number, step in enumerate(releases)}
+    charts = {step.release: step.chart for step in releases}
+    by_release: dict[str, list[Workload]] = {}
+    for workload in workloads:
+        by_release.setdefault(workload.annotations.get(_OF_RELEASE) or workload.name, []).append(workload)
+    nodes = [
+        VolumeNode(cluster, organization, namespace, release, charts.get(release, ""), tuple(by_release[release]))
+        for release in sorted(by_release, key=lambda release: order.get(release, -1), reverse=True)
+    ]
+    return [node for node in nodes if node.claims]
+
+
+def _list_claims(workload: Workload) -> Iterable[str]:
+    for template in workload.claim_templates:
+        for number in range(_count_pods(workload)):
+            yield f"{template.name}-{workload.name}-{number}"
+    for volume in workload.pod_spec.volumes:
+        if name := volume.text("persistentVolumeClaim", "claimName"):
+            yield name
+
+
+def _count_pods(workload: Workload) -> int:
+    return int(workload.labels.get(STOPPED) or workload.replicas)
+
+
+def advise_pause(node: VolumeNode, context: str) -> str:
+    """How to pause the program that applies the node. Argo CD and Flux start a stopped node again within seconds."""
+    workload = node.workloads[0]
+    labels = workload.labels
+    if application := application_of(workload):
+        command = f"argocd app set {quoted(application)} --sync-policy none"
+        return f"Disable automated sync for the Application, and re-enable it after the backup: {command}"
+    if FLUX_NAME in labels:
+        target = f"{labels[FLUX_NAME]} -n {labels.get(_FLUX_NAMESPACE, node.namespace)} --context {context}"
+        return f"Suspend the HelmRelease, and resume it after the backup: flux suspend helmrelease {target}"
+    return (
+        "Pause the program that sets the number of replicas. To find its name, run: "
+        f"{kubectl(context, node.namespace)} get {workload.kind.lower()} {workload.name} --show-managed-fields -o yaml"
+    )

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.decide.completeness import plan_steps, produced_objects
 from bevel_tui.plan.running.fingerprints import list_password_secrets
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE
+from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE, read_public_key
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
@@ -89,11 +89,7 @@ def _decode_value(text: str) -> bytes:
 
 
 def _public_key(certificate: re.Match[bytes]) -> bytes:
-    from cryptography import x509
-    from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
-
     try:
-        key = x509.load_pem_x509_certificate(certificate[0]).public_key()
+        return read_public_key(certificate[0])
     except ValueError:
         return certificate[0]
-    return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)

@@ -10,6 +10,7 @@ from bevel_tui.network.model import Organization
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.completeness import produced_objects
 from bevel_tui.operations.backup.decide.restore_conflicts import is_of_controller
+from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.errors import BevelError, Code
@@ -72,9 +73,7 @@ def _select_irreplaceable(
     objects: Iterable[KubeObject], org: Organization, steps: Sequence[Step]
 ) -> Iterator[KubeObject]:
     recreated = {ref for step in steps for ref in _list_recreated_objects(step)}
-    needed = {
-        item.ref.name for item in produced_objects(tuple(step for step in steps if step.organization == org.name))
-    }
+    needed = {item.ref.name for item in produced_objects(step for step in steps if step.organization == org.name)}
     for obj in objects:
         if _is_of_system(obj) or (obj.kind, obj.namespace, obj.name) in recreated:
             continue
@@ -89,7 +88,7 @@ def _is_of_system(obj: KubeObject) -> bool:
 
 def _strip_object(obj: KubeObject) -> MutableObject:
     """An object without the fields that would prevent its creation in another cluster."""
-    meta = {key: obj.meta[key] for key in ("name", "namespace", "labels") if obj.meta.flag(key)}
+    meta = select_fields(obj.meta, "name", "namespace", "labels")
     if annotations := {key: text for key, text in obj.annotations.items() if not key.startswith(_THEIRS)}:
         meta["annotations"] = annotations
-    return {**{key: obj[key] for key in _FIELDS if obj.flag(key)}, "metadata": meta}
+    return {**select_fields(obj, *_FIELDS), "metadata": meta}

@@ -8,12 +8,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol
 
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.renewal import Role
 
 if TYPE_CHECKING:
     from cryptography.x509 import Certificate
 
+    from bevel_tui.platforms.common.renewal.script_job import ScriptJob
     from bevel_tui.records.network import Network, Organization
 
 #: suffix of the key under which a Secret keeps a replaced certificate
@@ -125,6 +126,20 @@ def subject_values(certificate: Certificate, attribute: str) -> tuple[str, ...]:
     return tuple(str(entry.value) for entry in certificate.subject.get_attributes_for_oid(oid))
 
 
+def compute_fingerprint(pem: bytes) -> str:
+    """The SHA-256 of a certificate in hex. Raises ValueError."""
+    from cryptography.hazmat.primitives import hashes
+
+    return parse_certificate(pem).fingerprint(hashes.SHA256()).hex()
+
+
+def read_public_key(pem: bytes) -> bytes:
+    """The public key (DER) in a certificate. Raises ValueError."""
+    from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+
+    return parse_certificate(pem).public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+
+
 def replaced_by(copy: bytes, ca: bytes) -> bool:
     """Whether `ca` is another certificate for the same key as `copy` (both PEM)."""
     try:
@@ -218,7 +233,7 @@ class CertificateChange:
 @dataclass(frozen=True, slots=True)
 class RenewalResults:
     """The results of the Job. `certificates` (PEM) and `refusals` are by task number, and `nodes` by name as (state,
-    channels). `complete`: the Job has reached its end. `leads` of a channel: the node is its leader.
+    channels). `leads` of a channel: the node is its leader.
 
     A state is ``well``, ``silent``, ``other-certificate``, ``no-channels`` or ``no-consenter``.
     """
@@ -226,7 +241,6 @@ class RenewalResults:
     certificates: Mapping[int, bytes]
     refusals: Mapping[int, str]
     nodes: Mapping[str, tuple[str, tuple[Mapping[str, Any], ...]]]
-    complete: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -244,8 +258,6 @@ class RenewalModule(Protocol):
 
     #: the Secret with the CA's certificate
     CA_SECRET: str
-    #: the container of the Job whose log has the results
-    CONTAINER: str
     #: the init container of a node whose image the Job uses
     PREPARES: str
     #: part of the CA's error message for an unknown identity
@@ -279,19 +291,12 @@ class RenewalModule(Protocol):
         ...
 
     def changeable_channels(self, network: Network, organization: Organization) -> tuple[str, ...]:
-        """The places in the ledger that `ledger_job` changes."""
+        """The places in the ledger that `build_ledger_job` changes."""
         ...
 
     def build_revocation_job(
-        self,
-        name: str,
-        labels: Mapping[str, str],
-        network: Network,
-        organization: Organization,
-        withdrawal: RevocationRequest,
-        ca: bytes,
-        pod: Object,
-    ) -> MutableObject:
+        self, network: Network, organization: Organization, withdrawal: RevocationRequest, ca: bytes
+    ) -> ScriptJob:
         """The Job that revokes at the CA. It reports each certificate as ``issued`` (DER in Base64), or ``refused``."""
         ...
 
@@ -311,18 +316,10 @@ class RenewalModule(Protocol):
         """The StatefulSet of an organization's CA."""
         ...
 
-    def ledger_job(
-        self,
-        name: str,
-        namespace: str,
-        labels: Mapping[str, str],
-        network: Network,
-        organization: Organization,
-        change: CertificateChange,
-        pod: Object | None = None,
-    ) -> MutableObject | None:
-        """The Job that changes the ledger's configuration. None if the ledger does not contain the certificate. `pod`
-        is added to the pod's spec without changes."""
+    def build_ledger_job(
+        self, network: Network, organization: Organization, change: CertificateChange
+    ) -> ScriptJob | None:
+        """The Job that changes the ledger's configuration. None if the ledger does not contain the certificate."""
         ...
 
     def vault_entries(
@@ -341,25 +338,10 @@ class RenewalModule(Protocol):
         """The expected state of a node."""
         ...
 
-    def job(
-        self,
-        name: str,
-        namespace: str,
-        labels: Mapping[str, str],
-        image: str,
-        tasks: Sequence[Enrolment | RenewedNode],
-        *,
-        ca_host: str = "",
-        pod: Object | None = None,
-    ) -> MutableObject:
-        """The Job as JSON. `ca_host` is a name in the CA's certificate; `pod` is added to the pod's spec without
-        changes."""
+    def build_renewal_job(self, namespace: str, tasks: Sequence[Enrolment | RenewedNode], ca_host: str) -> ScriptJob:
+        """The Job that enrols identities and queries nodes. `ca_host` is a name in the CA's certificate."""
         ...
 
-    def lasts(self, tasks: Sequence[Enrolment | RenewedNode]) -> int:
-        """The longest duration of the Job in seconds, including all timeouts."""
-        ...
-
-    def read(self, lines: Iterable[str]) -> RenewalResults:
-        """Read the results from the Job's log."""
+    def read_results(self, lines: Iterable[str]) -> RenewalResults:
+        """Read the results from that Job's log."""
         ...

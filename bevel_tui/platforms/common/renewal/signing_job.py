@@ -8,72 +8,26 @@ from __future__ import annotations
 
 import base64
 import binascii
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
 
-from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
+from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
+from bevel_tui.platforms.common.renewal.script_job import ScriptJob, mount_keys
+from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.text.shell import read_script
 
-#: the value of the Job's label for its purpose
-ROLE_SIGNING = "signing"
-CONTAINER = "signing"
-#: the Job's timeout in seconds, mostly for pulling its image
-LASTS = 150
 
-_SCRIPT = read_script(__file__, "signing_job.sh")
-
-
-@dataclass(frozen=True, slots=True)
-class SigningRequest:
-    """Data for the private key in a Secret to sign. `digest` is openssl's name of the hash."""
-
-    secret: str
-    key: str
-    data: bytes
-    digest: str = "sha256"
-
-
-def job(
-    name: str,
-    namespace: str,
-    labels: Mapping[str, str],
-    image: str,
-    wanted: Sequence[SigningRequest],
-    pod: Object | None = None,
-) -> MutableObject:
-    """The Job as JSON. It mounts only the necessary private keys. `pod` is added to the pod's spec."""
-    keys: dict[str, set[str]] = {}
-    for request in wanted:
-        keys.setdefault(request.secret, set()).add(request.key)
-    volumes = [SCRATCH]
-    for number, (secret, names) in enumerate(sorted(keys.items())):
-        items = [{"key": key, "path": key} for key in sorted(names)]
-        volumes.append(
-            JobVolume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret, "items": items}})
-        )
+def build_job(secret: str, key: str, wanted: Sequence[LongerCertificate | RevocationList]) -> ScriptJob:
+    """The Job that signs with the private key in the entry `key` of a Secret. It mounts no other entry."""
     arguments = [
-        f"{number} {request.secret} {request.key} {request.digest} {base64.b64encode(request.data).decode()}"
-        for number, request in enumerate(wanted)
+        f"{number} {secret} {key} {unsigned.digest} {base64.b64encode(unsigned.to_sign).decode()}"
+        for number, unsigned in enumerate(wanted)
     ]
-    return restricted_job(
-        name,
-        namespace,
-        {**labels, ROLE: ROLE_SIGNING},
-        container=CONTAINER,
-        image=image,
-        script=_SCRIPT,
-        arguments=arguments,
-        environment={},
-        memory="64Mi",
-        deadline=LASTS,
-        volumes=volumes,
-        pod=pod,
-    )
+    script, volumes = read_script(__file__, "signing_job.sh"), mount_keys([secret], items=[{"key": key, "path": key}])
+    return ScriptJob(role="signing", script=script, arguments=arguments, seconds=150, volumes=volumes)
 
 
-def read(lines: Iterable[str]) -> tuple[dict[int, bytes], dict[int, str]]:
+def read_signatures(lines: Iterable[str]) -> tuple[dict[int, bytes], dict[int, str]]:
     """The signatures and errors in the Job's log, by position of the data."""
     signatures: dict[int, bytes] = {}
     refusals: dict[int, str] = {}

@@ -9,56 +9,31 @@ from __future__ import annotations
 import base64
 from collections.abc import Iterable, Mapping, Sequence
 
-from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
+from bevel_tui.platforms.common.renewal.script_job import ScriptJob, mount_keys
+from bevel_tui.records.objects import TOKEN_FOLDER, Object
+from bevel_tui.records.restricted_job import JobVolume, read_reports
 from bevel_tui.records.text.shell import read_script
 
-#: the value of the Job's role label
-ROLE_VAULT = "vault-certificates"
-CONTAINER = "vault-certificates"
 #: environment variables of Bevel's scripts that a pod needs to reach Vault
 ENVIRONMENT = ("VAULT_ADDR", "VAULT_APP_ROLE", "KUBERNETES_AUTH_PATH", "VAULT_SECRET_ENGINE", "VAULT_SECRET_PREFIX")
-_LASTS = 150
 
 SCRIPT = read_script(__file__, "vault_job.sh")
 
 
-def job(
-    name: str,
-    namespace: str,
-    labels: Mapping[str, str],
-    image: str,
-    tasks: Sequence[str],
-    *,
-    environment: Mapping[str, str],
-    trust: Object | None = None,
-    pod: Object | None = None,
-    secrets: Sequence[str] = (),
-) -> MutableObject:
-    """The Job as JSON. `tasks` are from `setting_task` and `replacing_task`. `environment` has the variables in `ENVIRONMENT`.
+def build_job(
+    tasks: Sequence[str], environment: Mapping[str, str], trust: Object | None, secrets: Sequence[str]
+) -> ScriptJob:
+    """The Job for tasks from `setting_task` and `replacing_task`. It needs sh, curl, jq and a ServiceAccount's token.
 
-    `trust` is the volume with Vault's CA certificate. `pod` is added to the pod's spec without changes and includes
-    the ServiceAccount. `image` needs sh, curl and jq. `secrets` are those of `refer_to_secret`.
+    `environment` has the variables in `ENVIRONMENT`. `trust` is the volume with Vault's CA certificate. `secrets` are
+    those of `refer_to_secret`.
     """
-    volumes = [SCRATCH]
-    for number, secret in enumerate(secrets):
-        volumes.append(JobVolume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret}}))
+    volumes = mount_keys(secrets)
     if trust is not None:
         volumes.append(JobVolume("vaultca", "/etc/ssl/certs", trust))
-    return restricted_job(
-        name,
-        namespace,
-        {**labels, ROLE: ROLE_VAULT},
-        container=CONTAINER,
-        image=image,
-        script=SCRIPT,
-        arguments=tasks,
-        environment={**environment, "TOKEN_FILE": "/var/run/secrets/kubernetes.io/serviceaccount/token"},
-        memory="64Mi",
-        deadline=_LASTS,
-        volumes=volumes,
-        pod={**(pod or {}), "automountServiceAccountToken": True},
+    variables = {**{name: environment.get(name, "") for name in ENVIRONMENT}, "TOKEN_FILE": f"{TOKEN_FOLDER}/token"}
+    return ScriptJob(
+        role="vault-certificates", script=SCRIPT, arguments=tasks, seconds=150, environment=variables, volumes=volumes
     )
 
 

@@ -5,47 +5,24 @@ Its image needs sh and openssl.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 
-from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.restricted_job import SCRATCH, read_reports, restricted_job
+from bevel_tui.platforms.common.renewal.script_job import ScriptJob
+from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.text.shell import read_script
 
-#: the value of the Job's label for its purpose
-ROLE_SHOWN = "shown-certificate"
-CONTAINER = "shown-certificate"
 #: seconds that the server has to show the certificate
 PATIENCE = 180
 
-_SCRIPT = read_script(__file__, "wait_for_certificate_job.sh")
 
-
-def job(
-    name: str,
-    namespace: str,
-    labels: Mapping[str, str],
-    image: str,
-    *,
-    server: str,
-    fingerprint: str,
-    pod: Object | None = None,
-) -> MutableObject:
-    """The Job as JSON. `server` is ``host:port``, and `fingerprint` the certificate's SHA-256 in hex. `pod` is added to
-    the pod's spec."""
-    return restricted_job(
-        name,
-        namespace,
-        {**labels, ROLE: ROLE_SHOWN},
-        container=CONTAINER,
-        image=image,
-        script=_SCRIPT,
+def build_job(server: str, fingerprint: str) -> ScriptJob:
+    """`server` is ``host:port``, and `fingerprint` the certificate's SHA-256 in hex."""
+    return ScriptJob(
+        role="shown-certificate",
+        script=read_script(__file__, "wait_for_certificate_job.sh"),
         arguments=[server, fingerprint],
+        seconds=PATIENCE + 120,
         environment={"PATIENCE": str(PATIENCE)},
-        memory="64Mi",
-        deadline=PATIENCE + 120,
-        volumes=[SCRATCH],
-        pod=pod,
     )
 
 

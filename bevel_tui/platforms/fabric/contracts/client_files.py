@@ -12,6 +12,7 @@ from pathlib import Path
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.fabric.contracts.gateway import (
     ADMINISTRATOR,
     PEER_PORT,
@@ -21,7 +22,7 @@ from bevel_tui.platforms.fabric.contracts.gateway import (
     read_signer,
 )
 from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, has_system_channel
-from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import msp_id
 from bevel_tui.records.contracts import ClientIdentity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
@@ -97,7 +98,7 @@ def _describe_route(
     settings: dict[str, object] = {"address": f"{peer.endpoint.host}:{peer.endpoint.port}", "host": peer.endpoint.host}
     if peer.target is None:
         cluster = network.cluster(organization.cluster)
-        command = kubectl(cluster.context, FabricView(network).namespace(organization), kubeconfig=cluster.kubeconfig)
+        command = kubectl(cluster.context, namespace_of(network, organization), kubeconfig=cluster.kubeconfig)
         settings |= {
             "address": f"127.0.0.1:{PEER_PORT}",
             "portForward": f"{command} port-forward {name_pod(peer)} {PEER_PORT}",

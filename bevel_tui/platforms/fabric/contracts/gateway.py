@@ -15,6 +15,7 @@ from dataclasses import dataclass
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.fabric import gateway_messages as messages
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Endorsed, Signer
@@ -86,14 +87,10 @@ class PeerGateway:
         transaction, response = await self._propose(messages.ENDORSE, proposal)
         endorsed, channel = messages.read_endorsed(response), proposal.channel
         try:
-            await self.connection.call(
-                messages.SUBMIT,
-                messages.make_submit_request(transaction, channel, endorsed, self.signer),
-                _CALL_SECONDS,
-            )
-            status = await self.connection.call(
-                messages.COMMIT_STATUS, messages.make_status_request(transaction, channel, self.signer), _COMMIT_SECONDS
-            )
+            request = messages.make_submit_request(transaction, channel, endorsed, self.signer)
+            await self.connection.call(messages.SUBMIT, request, _CALL_SECONDS)
+            request = messages.make_status_request(transaction, channel, self.signer)
+            status = await self.connection.call(messages.COMMIT_STATUS, request, _COMMIT_SECONDS)
         except GrpcError as error:
             # an orderer may have taken the transaction before the call failed
             raise BevelError(
@@ -158,7 +155,7 @@ async def read_signer(network: Network, access: ContractAccess, organization: Or
     if user and user not in users:
         remedy = f"Use one of: {', '.join(users)}. To get another user, add it to `fabric.users` of the organization, and deploy."
         raise BevelError(Code.USAGE, f"{organization.name} has no user named {printable(user)}.", remedy=remedy)
-    ref = ObjectRef("v1", "Secret", f"{user or ADMINISTRATOR}-msp", FabricView(network).namespace(organization))
+    ref = ObjectRef("v1", "Secret", f"{user or ADMINISTRATOR}-msp", namespace_of(network, organization))
     certificate, key = await _read_secret(access, organization.cluster, ref, "signcerts", "keystore")
     signer = Signer(msp_id(organization), certificate, key)
     try:
@@ -216,9 +213,8 @@ async def open_gateway(
             try:
                 target = public_target
                 if target is None:
-                    forwarding = access.forward_port(
-                        endpoint.cluster, FabricView(network).namespace(organization), name_pod(peer), PEER_PORT
-                    )
+                    namespace = namespace_of(network, organization)
+                    forwarding = access.forward_port(endpoint.cluster, namespace, name_pod(peer), PEER_PORT)
                     port = await stack.enter_async_context(forwarding)
                     target = Target(endpoint.host, port, "127.0.0.1", Dialer(), network.probe.timeout)
                 connection = await stack.enter_async_context(connect_grpc(target, await read_authority(access, peer)))

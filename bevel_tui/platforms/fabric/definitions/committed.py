@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from typing import Any
 
 from bevel_tui.platforms.common.permanent_facts import Installed
@@ -136,7 +136,7 @@ def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mappi
             sequence=tried.sequence and int(stated["sequence"]) + tried.first - 1,
             version=str(stated["version"]),
             endorsement=stated["endorsementpolicies"].strip('\\"') or None,
-            collections=tuple(Collection(**fields) for fields in collections),
+            collections=tuple(Collection(**entry) for entry in collections),
             needs_init=bool(stated["initrequired"]),
             package="",
             init=(),
@@ -148,16 +148,8 @@ def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mappi
 def dump_definition(definition: Definition) -> dict[str, object]:
     """The definition as data for JSON."""
     return {
-        "sequence": definition.sequence,
-        "first": definition.first,
-        "version": definition.version,
-        "endorsement": definition.endorsement,
+        **{entry.name: getattr(definition, entry.name) for entry in fields(definition)},
         "collections": [one.model_dump(mode="json", exclude_defaults=True) for one in definition.collections],
-        "needs_init": definition.needs_init,
-        "organizations": definition.organizations,
-        "package": definition.package,
-        "init": definition.init,
-        "state": definition.state,
         "replaces": definition.replaces and dump_definition(definition.replaces),
     }
 

@@ -82,18 +82,15 @@ def list_builds(network: Network) -> list[ImageBuild]:
     builds = []
     for chaincode in filter(_has_folder, chaincodes(network)):
         deployments = tuple(
-            (
-                organization.cluster,
-                ObjectRef("apps/v1", "Deployment", f"cc-{chaincode.name}", namespace_of(network, organization)),
-            )
-            for organization in network.organizations
-            if organization.managed and organization.name in chaincode.organizations
+            (member.cluster, ObjectRef("apps/v1", "Deployment", f"cc-{chaincode.name}", namespace_of(network, member)))
+            for member in network.organizations
+            if member.managed and member.name in chaincode.organizations
         )
-        if deployments and chaincode.external and chaincode.external.image:
+        if deployments and chaincode.server_image:
             builds.append(
                 ImageBuild(
                     subject=f"chaincode {chaincode.name}",
-                    image=chaincode.external.image,
+                    image=chaincode.server_image,
                     deployments=deployments,
                     write_context=partial(_write_context, chaincode),
                     arguments=BUILD_ARGUMENTS,

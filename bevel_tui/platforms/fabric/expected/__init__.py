@@ -11,8 +11,7 @@ from bevel_tui.platforms.common.shared_charts import with_placement
 from bevel_tui.platforms.fabric.chart_facts import FabricChart
 from bevel_tui.platforms.fabric.expected import chaincode
 from bevel_tui.platforms.fabric.expected.ca import ca
-from bevel_tui.platforms.fabric.expected.channels import create, join, osnadmin
-from bevel_tui.platforms.fabric.expected.genesis import genesis
+from bevel_tui.platforms.fabric.expected.channels import create, genesis, join, osnadmin
 from bevel_tui.platforms.fabric.expected.nodes import orderer, peer
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep

@@ -8,6 +8,7 @@ import json
 import re
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
+from bevel_tui.platforms.common.ledger_manifests import build_selector, list_vault_volumes
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.fabric.chart_facts import (
     CA_CERTS,
@@ -30,29 +31,22 @@ def ca(chart: FabricChart) -> list[MutableObject]:
         "app.kubernetes.io/namespace": namespace,
     }
     remove = f"deleteSecret {CA_CERTS}" if chart.on("server.removeCertsOnDelete", True) else "true"
-    selector = {
-        "app.kubernetes.io/part-of": name,
-        "app.kubernetes.io/namespace": namespace,
-        "app.kubernetes.io/release": release,
-    }
+    selector = build_selector(chart, name)
     claims = [chart.build_claim("ca-server-db-pvc")]
     objects = [
         *shared_charts.first_of_namespace(chart),
         shared_charts.storage_class(chart),
         chart.build_cleanup("fabric-ca-server-cleanup", cleanup_labels, [remove]),
-        manifest_builders.config_map("openssl-config-file", namespace, {"openssl.conf": "[req]\n"}),
+        chart.build_config_map("openssl-config-file", {"openssl.conf": "[req]\n"}),
         manifest_builders.service("ca", namespace, selector=selector, ports=[("tcp", 7054), ("operations", 9443)]),
         manifest_builders.stateful_set(name, namespace, _build_ca_pod(chart, name), service=release, claims=claims),
     ]
     if CA_PASSWORDS in chart.patches:
         scripts = {"revoke.sh": "", "set_passwords.sh": ""}
-        objects.append(manifest_builders.config_map(password_names.CA_SCRIPTS, namespace, scripts))
+        objects.append(chart.build_config_map(password_names.CA_SCRIPTS, scripts))
     if chart.proxy == "haproxy":
-        routes = [(ca_host(chart), "ca", 7054)]
-        objects += [
-            manifest_builders.ingress(release, namespace, routes, passthrough=True, ingress_class=chart.ingress_class),
-            operations_ingress(chart, "ca"),
-        ]
+        ingress = chart.build_ingress(release, (ca_host(chart), "ca", 7054), passthrough=True)
+        objects += [ingress, operations_ingress(chart, "ca")]
     return objects
 
 
@@ -72,7 +66,7 @@ def _build_ca_pod(chart: FabricChart, name: str) -> MutableObject:
     volumes += [
         manifest_builders.empty("certificates"),
         *shared_charts.vault_ca(chart, "ca-crt.pem"),
-        *([shared_charts.scripts_volume()] if chart.hashicorp else []),
+        *list_vault_volumes(chart),
         shared_charts.packages_volume(),
         manifest_builders.from_config_map("openssl-config", "openssl-config-file", "openssl.conf"),
     ]
@@ -81,8 +75,8 @@ def _build_ca_pod(chart: FabricChart, name: str) -> MutableObject:
         "FABRIC_CA_SERVER_TLS_ENABLED": chart.text("server.tlsStatus", "true"),
         "FABRIC_CA_SERVER_OPERATIONS_LISTENADDRESS": "0.0.0.0:9443",
     }
-    env, ports = manifest_builders.env(variables), {"tcp": 7054, "operations": 9443}
-    server = manifest_builders.container("ca", CA_IMAGE, script=[start], env=env, mounts=mounts, ports=ports)
+    ports = {"tcp": 7054, "operations": 9443}
+    server = manifest_builders.container("ca", CA_IMAGE, script=[start], env=variables, mounts=mounts, ports=ports)
     labels = chart.build_labels(chart.release, "fabric-ca-statefulset", name)
     return chart.build_pod(labels, server, init=init, volumes=volumes)
 
@@ -95,8 +89,10 @@ def _build_key_container(chart: FabricChart) -> MutableObject:
     if chart.hashicorp:
         variables |= chart.vault_env
         mounts["scripts-volume"] = "/scripts/vault"
-    script, env = [f"safeWriteSecret /secret {CA_CERTS}"], manifest_builders.env(variables)
-    return manifest_builders.container("ca-certs-init", shared_charts.ALPINE, script=script, env=env, mounts=mounts)
+    script = [f"safeWriteSecret /secret {CA_CERTS}"]
+    return manifest_builders.container(
+        "ca-certs-init", shared_charts.ALPINE, script=script, env=variables, mounts=mounts
+    )
 
 
 def _set_passwords(chart: FabricChart) -> MutableObject:
@@ -104,7 +100,7 @@ def _set_passwords(chart: FabricChart) -> MutableObject:
         password_names.SETTING_CONTAINER,
         CA_IMAGE,
         script=[f"sh {password_names.CA_SCRIPTS_PATH}/set_passwords.sh"],
-        env=manifest_builders.env({"CA_ADMIN": chart.text("server.adminUsername", "admin")}),
+        env={"CA_ADMIN": chart.text("server.adminUsername", "admin")},
         mounts={
             "ca-server-db-pvc": "/database",
             "certificates": "/keys",
@@ -146,7 +142,7 @@ def certs(chart: FabricChart) -> list[MutableObject]:
     template = manifest_builders.pod(labels, chart.account, [enrolment], volumes=volumes, pull_secret=pull_secret)
     return [
         *(_crypto_scripts(chart) if chart.on("certs.settings.createConfigMaps", kind == "orderer") else []),
-        manifest_builders.job(f"{release}-certs-job", namespace, template, backoff=6),
+        chart.build_job(f"{release}-certs-job", template),
         chart.build_cleanup(f"{release}-certs-cleanup", labels, _list_removals(chart)),
     ]
 
@@ -168,9 +164,7 @@ def _build_enrolment(chart: FabricChart, kind: str) -> MutableObject:
         **(chart.vault_env if chart.hashicorp else {}),
     }
     mounts = {"certificates": "/crypto-config", **{volume: f"/mnt/{volume}" for volume in _SCRIPT_VOLUMES}}
-    return manifest_builders.container(
-        "generate-certs", CA_IMAGE, script=script, env=manifest_builders.env(variables), mounts=mounts
-    )
+    return manifest_builders.container("generate-certs", CA_IMAGE, script=script, env=variables, mounts=mounts)
 
 
 def _list_removals(chart: FabricChart) -> list[str]:
@@ -210,4 +204,4 @@ def _crypto_scripts(chart: FabricChart) -> list[MutableObject]:
     scripts: dict[str, dict[str, str]] = {}
     for name, key in _SCRIPT_VOLUMES.values():
         scripts.setdefault(name, {})[key] = inputs if name == "crypto-scripts-cm" else "#!/bin/bash\n"
-    return [manifest_builders.config_map(name, chart.namespace, files) for name, files in scripts.items()]
+    return [chart.build_config_map(name, files) for name, files in scripts.items()]

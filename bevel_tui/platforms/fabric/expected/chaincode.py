@@ -55,14 +55,14 @@ def _make_job(
         container,
         chart.text("metadata.images.fabrictools"),
         script=asking_peer(chart, script),
-        env=manifest_builders.env(environment),
+        env=environment,
         mounts={"certificates": CRYPTO, **(mounts or {})},
     )
     certificates = {"name": "certificates", "projected": {"sources": chart.value("global.material", [])}}
     template = _build_pod(chart, name, tools, certificates, shared_charts.scripts_volume(), *volumes)
     if patch_names.NO_JOB_TOKEN in chart.patches:
         template["spec"]["automountServiceAccountToken"] = False
-    return manifest_builders.job(name, namespace, template, backoff=6)
+    return chart.build_job(name, template)
 
 
 def _job_name(chart: FabricChart, prefix: str, *more: str) -> str:
@@ -144,7 +144,7 @@ def _make_definition_objects(
     collections = base64.b64decode(chart.text("chaincode.pdc.collectionsconfig")).decode()
     volume = manifest_builders.from_config_map("pdcconfig", config)
     return [
-        manifest_builders.config_map(config, chart.namespace, {"collections_config.json": collections}),
+        chart.build_config_map(config, {"collections_config.json": collections}),
         _make_job(chart, name, container, script, env, volumes=(*volumes, volume), mounts={"pdcconfig": "/opt/pdc"}),
     ]
 
@@ -187,7 +187,7 @@ def server(chart: FabricChart) -> list[MutableObject]:
     container = manifest_builders.container(
         f"{chart.text('chaincode.name', 'example')}-{chart.text('chaincode.version', '1')}",
         chart.text("metadata.images.external_chaincode"),
-        env=manifest_builders.env(variables),
+        env=variables,
     )
     if patch_names.SERVER_READINESS in chart.patches:
         container["readinessProbe"] = SERVER_PROBE
@@ -230,7 +230,7 @@ def console(chart: FabricChart) -> list[MutableObject]:
     couchdb_ports = [] if patch_names.CLOSED_CONSOLE in chart.patches else [("couchdb", 5984)]
     ports = [("console", 3000), *couchdb_ports, ("configtxlator", 7059)]
     objects = [
-        manifest_builders.config_map(config, namespace, {"config.yaml": f"host_url: https://{host}\n"}),
+        chart.build_config_map(config, {"config.yaml": f"host_url: https://{host}\n"}),
         manifest_builders.stateful_set(name, namespace, template, service=name, claims=()),
         manifest_builders.claim(
             f"{name}-db-volume",

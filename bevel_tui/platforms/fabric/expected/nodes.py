@@ -34,9 +34,9 @@ def _grpc_web(chart: FabricChart, grpc: int) -> MutableObject:
         "SERVER_TLS_KEY_FILE": "/certs/tls/server.key",
         "SERVER_HTTP_TLS_PORT": "7443",
     }
-    image, env = "ghcr.io/hyperledger-labs/grpc-web:latest", manifest_builders.env(variables)
+    image = "ghcr.io/hyperledger-labs/grpc-web:latest"
     return manifest_builders.container(
-        "grpc-web", image, env=env, mounts={"certificates": "/certs"}, ports={"grpc-web": 7443}
+        "grpc-web", image, env=variables, mounts={"certificates": "/certs"}, ports={"grpc-web": 7443}
     )
 
 
@@ -65,7 +65,7 @@ def orderer(chart: FabricChart) -> list[MutableObject]:
     return [
         *certs(chart),
         shared_charts.storage_class(chart),
-        manifest_builders.config_map(f"{release}-config", namespace, settings),
+        chart.build_config_map(f"{release}-config", settings),
         manifest_builders.service(release, namespace, selector={"app": release}, ports=ports, headless=True),
         _build_orderer_set(chart),
         *ingresses(chart, 7050),
@@ -121,7 +121,7 @@ def peer(chart: FabricChart) -> list[MutableObject]:
     return [
         *certs(chart),
         *([shared_charts.storage_class(chart)] if chart.on("storage.enabled", True) else []),
-        *(manifest_builders.config_map(name, namespace, data) for name, data in configs.items()),
+        *(chart.build_config_map(name, data) for name, data in configs.items()),
         manifest_builders.service(release, namespace, selector={"app": release}, ports=ports, headless=True),
         _build_peer_set(chart),
         *ingresses(chart, 7051),
@@ -201,11 +201,10 @@ def _cli_objects(chart: FabricChart) -> list[MutableObject]:
         f"{release}-cli-pv": "/opt/gopath/src/github.com/chaincode",
         "orderer-tls-cacert": "/opt/gopath/src/github.com/hyperledger/fabric/orderer/tls",
     }
-    env = manifest_builders.env(variables)
     template = manifest_builders.pod(
         {"app": "cli", "app.kubernetes.io/name": release, "app.kubernetes.io/component": "fabric"},
         chart.account,
-        [manifest_builders.container("cli", chart.tools_image, script=["/bin/bash"], env=env, mounts=mounts)],
+        [manifest_builders.container("cli", chart.tools_image, script=["/bin/bash"], env=variables, mounts=mounts)],
         init=[chart.build_certificates_init("# waits for admin-msp and admin-tls")],
         volumes=[
             {"name": f"{release}-cli-pv", "persistentVolumeClaim": {"claimName": f"{release}-cli-pvc"}},

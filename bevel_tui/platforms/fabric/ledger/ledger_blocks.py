@@ -15,7 +15,7 @@ from datetime import datetime
 from typing import NamedTuple
 
 from bevel_tui.platforms.common.renewal.renewal_records import parse_certificate, subject_values
-from bevel_tui.protobuf import read_fields
+from bevel_tui.protobuf import read_bytes, read_fields, read_text
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 from bevel_tui.records.objects import JsonView
 
@@ -115,10 +115,7 @@ def _make_block(
     previous, data = (base64.b64decode(part[key] or "") for key in ("previous", "data"))
     orderer = read_orderer(base64.b64decode(part.text("orderer")))
     details: dict[str, DetailValue] = {"transactions": str(len(transactions)), "previous block": previous.hex()}
-    proposer, organization = "", ""
-    if orderer is not None:
-        details["ordered by"] = _describe_identity(orderer, organizations)
-        proposer, organization = orderer.name.partition(".")[0], organizations.get(orderer.msp, "")
+    details["ordered by"] = _describe_identity(orderer, organizations)
     invalid_count = sum(transaction.valid is False for transaction in transactions)
     if invalid_count:
         details["not valid"] = str(invalid_count)
@@ -128,8 +125,8 @@ def _make_block(
         number=number,
         hash=hash_header(number, previous, data),
         time=_read_time(entries[-1].text("time")) if entries else None,
-        proposer=proposer,
-        organization=organization,
+        proposer=orderer.name.partition(".")[0],
+        organization=organizations.get(orderer.msp, ""),
         transactions=transactions,
         details={key: value for key, value in details.items() if value},
     )
@@ -255,12 +252,6 @@ def parse_line(line: str) -> JsonView | None:
     return JsonView(document) if isinstance(document, dict) else None
 
 
-def read_blocks(lines: Sequence[str], organizations: Mapping[str, str]) -> list[LedgerBlock]:
-    """All complete blocks in a pod's output."""
-    parts = BlockParts(organizations)
-    return [block for line in lines if (block := parts.add_line(line)) is not None]
-
-
 class CertificateOwner(NamedTuple):
     """The owner of a certificate. `name` is its common name."""
 
@@ -278,17 +269,12 @@ def read_identity(entry: str | Mapping[str, str] | None) -> CertificateOwner:
 
 
 def _read_serialized(data: bytes) -> CertificateOwner:
-    fields = read_fields(data)
-    return CertificateOwner(fields.get(1, [b""])[0].decode(errors="replace"), read_common_name(fields.get(2, [b""])[0]))
+    return CertificateOwner(read_text(data, 1), read_common_name(read_bytes(data, 2)))
 
 
-def read_orderer(metadata: bytes) -> CertificateOwner | None:
-    """The orderer that signed a block. None for the first block of a channel, which nobody signs."""
-    for signature in read_fields(metadata).get(2, ()):
-        for header in read_fields(signature).get(1, ()):
-            for creator in read_fields(header).get(1, ()):
-                return _read_serialized(creator)
-    return None
+def read_orderer(metadata: bytes) -> CertificateOwner:
+    """The orderer that signed a block. Empty for the first block of a channel, which nobody signs."""
+    return _read_serialized(read_bytes(metadata, 2, 1, 1))  # Metadata.signatures, signature_header, creator
 
 
 @functools.lru_cache(maxsize=256)

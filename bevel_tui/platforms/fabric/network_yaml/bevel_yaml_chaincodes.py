@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable
 
 from pydantic import ValidationError
 
@@ -85,9 +84,6 @@ def _read_repository(reading: YamlReading, source: YamlValue) -> dict[str, objec
     return repository
 
 
-_SPECIAL = re.compile(r"[^A-Za-z0-9_.,:/@%+=-]")
-
-
 def _read_arguments(node: YamlValue) -> list[str] | None:
     """``\"init\",\"a\"`` as a list of words. None for an empty text."""
     text = node.data if isinstance(node.data, str) else ""
@@ -99,23 +95,6 @@ def _read_arguments(node: YamlValue) -> list[str] | None:
         node.note("left-out", "is not a list of quoted strings, so the chaincode is not initialized")
         return None
     return [str(argument) for argument in arguments]
-
-
-def invoke_arguments(arguments: Iterable[str] | None) -> str:
-    """The elements of a JSON list, written so that the chart's script does not change them.
-
-    The script puts the text between brackets and evaluates the whole command. Each quote therefore needs a backslash,
-    and characters with a meaning for the shell or for Kubernetes' environment variables are JSON escapes.
-    """
-    return ",".join(
-        '\\"' + _SPECIAL.sub(lambda match: _escape_character(match[0]), argument) + '\\"'
-        for argument in arguments or ()
-    )
-
-
-def _escape_character(character: str) -> str:
-    units = character.encode("utf-16-be", "surrogatepass")
-    return "".join(f"\\\\u{units[i : i + 2].hex()}" for i in range(0, len(units), 2))
 
 
 def _find_channels(reading: YamlReading, name: str) -> dict[str, object]:

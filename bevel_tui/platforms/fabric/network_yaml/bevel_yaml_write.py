@@ -6,9 +6,9 @@ import re
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import YamlWriting, format_lookup
 from bevel_tui.platforms.common.organizations import find_organization, founder, namespace_of
+from bevel_tui.platforms.fabric.chart_facts import invoke_arguments
 from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, channels, fabric_roles, orderer_name
-from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel, Fabric, FabricUser
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import YamlPath
@@ -161,6 +161,7 @@ def _public_address(writing: YamlWriting, organization: Organization, release: s
 
 def _write_participant(writing: YamlWriting, name: str, channel: Channel) -> dict[str, object]:
     organization, network_founder = find_organization(writing.network, name), founder(writing.network)
+    first_orderer = orderer_name(writing.network, network_founder, 0)
     return {
         "organization": None,
         "name": organization.name,
@@ -176,9 +177,7 @@ def _write_participant(writing: YamlWriting, name: str, channel: Channel) -> dic
             }
             for i in range(fabric_roles(organization).peers)
         ],
-        "ordererAddress": _public_address(
-            writing, network_founder, orderer_name(writing.network, network_founder, 0), 7050
-        ),
+        "ordererAddress": _public_address(writing, network_founder, first_orderer, 7050),
     }
 
 
@@ -200,10 +199,8 @@ def _select_chaincodes(writing: YamlWriting) -> list[Chaincode]:
         if not re.fullmatch("[0-9]{1,5}", chaincode.version):
             writing.lose((*path, "version"), "Bevel's schema only allows integers; the file uses 1")
         if list(chaincode.organizations) != sorted(chaincode.organizations, key=order.index):
-            writing.lose(
-                (*path, "organizations"),
-                "follow the order in the file, and the first organization commits the chaincode",
-            )
+            reason = "follow the order in the file, and the first organization commits the chaincode"
+            writing.lose((*path, "organizations"), reason)
         if chaincode.external and (chaincode.lang, chaincode.main_directory) != ("golang", "cmd"):
             writing.lose((*path, "lang"), "a server has none")
             writing.lose((*path, "main_directory"), "a server has none")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 
 UNUSED = ()
 NOT_RENEWED: Mapping[str, str] = {}
@@ -19,7 +19,7 @@ _NODE = RenewalAdvice(
 )
 
 
-def self_signed(network: Network, secret: str) -> SelfSignedSecret | None:
+def self_signed(network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
     """None, because a CA issues the certificates of nodes."""
     return None
 

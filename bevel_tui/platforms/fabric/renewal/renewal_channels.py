@@ -8,22 +8,18 @@ Fabric's own tools read, compare and submit the configuration.
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable
 
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
+from bevel_tui.platforms.common.renewal.script_job import ScriptJob
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
-from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
+from bevel_tui.records.restricted_job import JobVolume, read_reports
 from bevel_tui.records.text.shell import read_script
 
-#: the value of the Job's label for its purpose
-ROLE_CHANNELS = "channel-certificates"
-CONTAINER = "channel-certificates"
 #: seconds for one channel
 PATIENCE = 90
 _SYSTEM_CHANNEL = "syschannel"
@@ -51,25 +47,14 @@ def changeable_channels(network: Network, organization: Organization) -> tuple[s
     return (*channel_names, _SYSTEM_CHANNEL) if orders and has_system_channel(network) else tuple(channel_names)
 
 
-def job(
-    name: str,
-    namespace: str,
-    labels: Mapping[str, str],
-    network: Network,
-    organization: Organization,
-    change: CertificateChange,
-    pod: Object | None = None,
-) -> MutableObject | None:
-    """The Job as JSON. None for an organization without channels. `pod` is added to the pod's spec."""
+def build_ledger_job(network: Network, organization: Organization, change: CertificateChange) -> ScriptJob | None:
+    """The Job that makes a change. None for an organization without channels."""
     channel_names = changeable_channels(network, organization)
     if not channel_names:
         return None
     view = FabricView(network)
-    source = view.ordered_by(organization)
-    is_own_orderer = source is organization
-    orderers = [
-        f"{orderer.name}.{namespace}:7050" if is_own_orderer else view.address(source, orderer.name, 7050)
-        for orderer in view.of_role(source, "orderer")
+    own_orderers = [
+        f"{node.name}.{view.namespace(organization)}:7050" for node in view.of_role(organization, "orderer")
     ]
     nodes = [*view.of_role(organization, "peer"), *view.of_role(organization, "orderer")]
     trust = {"name": view.orderer_ca_map(organization, nodes[0].name), "items": [{"key": "cacert", "path": "ca.crt"}]}
@@ -79,23 +64,19 @@ def job(
         f'{_DEFINITIONS}(.. | objects | select(.name? == $msp and has("root_certs"))) |= ({CHANGES[change.kind]})'
     )
     volumes = [
-        SCRATCH,
         JobVolume("msp", "/msp", {"secret": {"secretName": "admin-msp", "items": items}}),
         JobVolume("orderer", "/orderer", {"configMap": trust}),
     ]
     is_revocation = change.kind == "revoke"
     if is_revocation:
         volumes.append(JobVolume("revocations", "/revocations", {"configMap": {"name": REVOCATIONS}}))
-    return restricted_job(
-        name,
-        namespace,
-        {**labels, ROLE: ROLE_CHANNELS},
-        container=CONTAINER,
-        image=choose_tools_image(view.network),
+    return ScriptJob(
+        role="channel-certificates",
+        own_image=choose_tools_image(network),
         script=read_script(__file__, "renewal_channels.sh"),
         arguments=channel_names,
         environment={
-            "ORDERERS": " ".join(orderers),
+            "ORDERERS": " ".join(own_orderers or view.orderer_addresses(organization)),
             "CORE_PEER_LOCALMSPID": msp_id(organization),
             "CORE_PEER_MSPCONFIGPATH": "/msp",
             "CHANGE": change_mine,
@@ -105,18 +86,12 @@ def job(
             **({"LISTS": f"/revocations/{LISTS_KEY}"} if is_revocation else {}),
         },
         memory="256Mi",
-        deadline=lasts(channel_names),
+        seconds=120 + len(channel_names) * (PATIENCE + 30),
         volumes=volumes,
-        pod=pod,
     )
 
 
-def lasts(listed: Sequence[str]) -> int:
-    """The Job's timeout in seconds, including two minutes for pulling its image."""
-    return 120 + len(listed) * (PATIENCE + 30)
-
-
-def read(lines: Iterable[str]) -> dict[str, tuple[bool, str]]:
+def read_ledger(lines: Iterable[str]) -> dict[str, tuple[bool, str]]:
     """The result for each channel from the Job's log: whether it contains the change, or else the last message of
     Fabric's tools."""
     results: dict[str, tuple[bool, str]] = {}

@@ -1,7 +1,7 @@
-"""A Job that renews certificates at the organization's CA with the existing keys, and checks nodes.
+"""The Jobs at an organization's CA. One renews certificates with the existing keys and checks nodes, and one revokes.
 
-It runs in the organization's namespace and mounts its Secrets, so no private key leaves the cluster. Its only output
-is its log, with certificates and public facts. It calls the CA's API directly: `fabric-ca-client enroll` would create
+They run in the organization's namespace and mount its Secrets, so no private key leaves the cluster. Their only output
+is their log, with certificates and public facts. A renewal calls the CA's API directly: `fabric-ca-client enroll` would create
 new keys, and `reenroll` needs a valid certificate (hyperledger/fabric-ca: lib/serverenroll.go).
 """
 
@@ -12,33 +12,40 @@ import binascii
 import json
 from collections.abc import Iterable, Mapping, Sequence
 
-from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, RenewalResults, RenewedNode
-from bevel_tui.platforms.fabric.exposure.password_names import GENERATED, MOUNT_PATH
-from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.restricted_job import SCRATCH, JobVolume, read_reports, restricted_job
+from bevel_tui.platforms.common.renewal.renewal_records import (
+    Enrolment,
+    RenewalResults,
+    RenewedNode,
+    RevocationRequest,
+    parse_certificate,
+)
+from bevel_tui.platforms.common.renewal.script_job import ScriptJob, mount_keys
+from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
+from bevel_tui.platforms.fabric.exposure import password_names
+from bevel_tui.platforms.fabric.images import choose_ca_image
+from bevel_tui.platforms.fabric.renewal.users import name_user
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
+from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.restricted_job import SCRATCH, JobVolume, project_secret, read_reports
 from bevel_tui.records.text.shell import read_script
 
-#: the value of the Job's label for its purpose
-ROLE_RENEWAL = "renewal"
-CONTAINER = "renewal"
 #: seconds to wait for one `RenewedNode`
 PATIENCE = 180
 #: the part of `PATIENCE` in which an orderer is asked at its pod's address, because DNS may not know its name yet
 POD_PATIENCE = 15
+_PASSWORDS = JobVolume(
+    "passwords", password_names.MOUNT_PATH, {"secret": {"secretName": password_names.GENERATED, "optional": True}}
+)
 
 
-def read(lines: Iterable[str]) -> RenewalResults:
+def read_results(lines: Iterable[str]) -> RenewalResults:
     """The answers in a log. Other lines are skipped."""
     certificates: dict[int, bytes] = {}
     refusals: dict[int, str] = {}
     nodes: dict[str, tuple[str, tuple[Mapping[str, object], ...]]] = {}
-    complete = False
     for kind, details in read_reports(lines):
         name, _, value = details.partition(" ")
-        if kind == "end":
-            complete = True
-        elif kind == "node":
+        if kind == "node":
             state, _, channels = value.partition(" ")
             try:
                 nodes[name] = state, tuple(json.loads(channels))
@@ -51,51 +58,73 @@ def read(lines: Iterable[str]) -> RenewalResults:
                 certificates[int(name)] = base64.b64decode(value)
             except binascii.Error:
                 refusals[int(name)] = "the response contains no certificate"
-    return RenewalResults(certificates, refusals, nodes, complete)
+    return RenewalResults(certificates, refusals, nodes)
 
 
-def job(
-    name: str,
-    namespace: str,
-    labels: Mapping[str, str],
-    image: str,
-    tasks: Sequence[Enrolment | RenewedNode],
-    *,
-    ca_host: str = "",
-    pod: Object | None = None,
-) -> MutableObject:
-    """The Job as JSON. `ca_host` is a name in the CA's certificate. `pod` is added to the pod's spec."""
+def build_renewal_job(namespace: str, tasks: Sequence[Enrolment | RenewedNode], ca_host: str) -> ScriptJob:
+    """See `RenewalModule.build_renewal_job`."""
     secrets = {task.secret for task in tasks if isinstance(task, Enrolment)}
     if any(isinstance(task, RenewedNode) and task.channels for task in tasks):
         secrets.add("admin-tls")
-    volumes = [SCRATCH]
+    volumes = []
     if ca_host:
         only = [{"key": "tls.crt", "path": "tls.crt"}]  # never the CA's key
-        volumes.append(JobVolume("ca", "/keys/ca", {"secret": {"secretName": "fabric-ca-server-certs", "items": only}}))
-        volumes.append(JobVolume("passwords", MOUNT_PATH, {"secret": {"secretName": GENERATED, "optional": True}}))
-    for number, secret in enumerate(sorted(secrets)):
-        volumes.append(JobVolume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret}}))
-    return restricted_job(
-        name,
-        namespace,
-        {**labels, ROLE: ROLE_RENEWAL},
-        container=CONTAINER,
-        image=image,
+        volumes.append(JobVolume("ca", "/keys/ca", {"secret": {"secretName": CA_CERTS, "items": only}}))
+        volumes.append(_PASSWORDS)
+    return ScriptJob(
+        role="renewal",
         script=read_script(__file__, "renewal_job.sh"),
         arguments=[task.argument for task in tasks],
+        seconds=120 + sum(PATIENCE + 60 if isinstance(task, RenewedNode) else 35 for task in tasks),
         environment={
             "CA_HOST": ca_host,
             "CA_SERVICE": f"ca.{namespace}",
             "PATIENCE": str(PATIENCE),
             "POD_PATIENCE": str(POD_PATIENCE),
         },
+        volumes=(*volumes, *mount_keys(sorted(secrets))),
         memory="128Mi",
-        deadline=lasts(tasks),
-        volumes=volumes,
-        pod=pod,
     )
 
 
-def lasts(tasks: Sequence[Enrolment | RenewedNode]) -> int:
-    """The Job's timeout in seconds, including two minutes for pulling its image."""
-    return 120 + sum(PATIENCE + 60 if isinstance(task, RenewedNode) else 35 for task in tasks)
+def build_revocation_job(
+    network: Network, organization: Organization, withdrawal: RevocationRequest, ca: bytes
+) -> ScriptJob:
+    """The Job after which certificates cannot be used to request new ones. `ca` is the CA's certificate (PEM).
+
+    A user's certificates are revoked by serial number, because a revocation by name disables the identity for ever
+    (hyperledger/fabric-ca: lib/serverrevoke.go).
+    """
+    from cryptography.x509 import SubjectKeyIdentifier
+
+    view = FabricView(network)
+    namespace = view.namespace(organization)
+    tasks = [f"identity {identity}" for identity in withdrawal.identities]
+    tasks += [f"certificate {serial:x}" for serial in withdrawal.serials]
+    for user, attributes in withdrawal.users.items():
+        entries = [{"name": key, "value": value, "ecert": True} for key, value in attributes.items()]
+        tasks.append(f"user {name_user(user, namespace)} {json.dumps(entries)}")
+    keys = [
+        project_secret(CA_CERTS, {"tls.crt": "ca.crt"}),
+        project_secret(password_names.ca_admin_secret(organization), {password_names.CA_ADMIN: "password"}),
+        project_secret("admin-msp", {"signcerts": "admin.crt", "keystore": "admin.key"}),
+    ]
+    key_id = parse_certificate(ca).extensions.get_extension_for_class(SubjectKeyIdentifier).value
+    return ScriptJob(
+        role="revocation",
+        own_image=choose_ca_image(network),
+        script=read_script(__file__, "revocation_job.sh"),
+        arguments=tasks,
+        environment={
+            "HOME": SCRATCH.path,
+            "KEYS": "/keys",
+            "PASSWORDS": password_names.MOUNT_PATH,
+            "CA_ADMIN": password_names.ca_admin_name(organization),
+            "CA_ADDRESS": view.ca_address(organization),
+            "AFFILIATION": organization.name,
+            "AUTHORITY": key_id.digest.hex(),
+        },
+        memory="128Mi",
+        seconds=240 + 30 * len(tasks),
+        volumes=(JobVolume("keys", "/keys", {"projected": {"sources": keys}}), _PASSWORDS),
+    )

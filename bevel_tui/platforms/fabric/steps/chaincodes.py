@@ -26,7 +26,7 @@ from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
-from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, list_admin_msp_items
+from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, invoke_arguments, list_admin_msp_items
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
@@ -37,7 +37,6 @@ from bevel_tui.platforms.fabric.names import (
     releases_by_role,
     split_by_channel,
 )
-from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_chaincodes import invoke_arguments
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
@@ -222,14 +221,11 @@ class Chaincodes(FabricView):
         return self._common_values[organization.name, peer]
 
     def values(
-        self, organization: Organization, chaincode: Chaincode, peer: str, about: Mapping[str, object], **more: object
+        self, organization: Organization, chaincode: Chaincode, peer: str, about: Mapping[str, object]
     ) -> dict[str, Any]:
         """The values of a Job. `about` describes the chaincode."""
-        return {
-            **self.common_values(organization, peer),
-            "chaincode": {"name": chaincode.name, "version": chaincode.version, **about},
-            **more,
-        }
+        described = {"name": chaincode.name, "version": chaincode.version, **about}
+        return {**self.common_values(organization, peer), "chaincode": described}
 
     def account(self) -> dict[str, str]:
         """These charts have the ServiceAccount's settings below `vault`."""
@@ -273,10 +269,8 @@ class Chaincodes(FabricView):
 
     def package(self, organization: Organization, chaincode: Chaincode) -> Package:
         """The package with the server's address, for the peers of an organization."""
-        if chaincode.external is None:
-            raise ValueError(f"{chaincode.name} is no server")
         cluster_address = f"cc-{chaincode.name}.{self.namespace(organization)}.svc.cluster.local:7052"
-        address = chaincode.external.address or cluster_address
+        address = (chaincode.external and chaincode.external.address) or cluster_address
         return make_external_package(chaincode.name, chaincode.version, address, tuple(chaincode.indexes.items()))
 
     def install(
@@ -323,8 +317,7 @@ class Chaincodes(FabricView):
 
     def server(self, organization: Organization, chaincode: Chaincode, release: NamedRelease) -> ReleaseStep:
         """The chaincode server. It gets the id of its package."""
-        version = chart_version(self.network)
-        image = chaincode.external.image if chaincode.external else None
+        version, image = chart_version(self.network), chaincode.server_image
         placed = shared_chart_values.placement_values(self.network)
         values = {
             **({"global": {"placement": placed}} if placed else {}),
@@ -351,9 +344,8 @@ class Chaincodes(FabricView):
         policy = chaincode.endorsement
         private_data: dict[str, object] = {"enabled": bool(chaincode.collections)}
         if chaincode.collections:
-            private_data["collectionsconfig"] = base64.b64encode(
-                format_collections(chaincode.collections, list_stated_ids(self.network)).encode()
-            ).decode()
+            text = format_collections(chaincode.collections, list_stated_ids(self.network))
+            private_data["collectionsconfig"] = base64.b64encode(text.encode()).decode()
         return {
             "sequence": chaincode.sequence,
             "initrequired": chaincode.init is not None,
@@ -367,9 +359,8 @@ class Chaincodes(FabricView):
     ) -> ReleaseStep:
         """The approval of an organization, after its first peer has joined the channel and installed the package."""
         peer, channel = release.peer or "peer0", release.channel or ""
-        values = self.values(
-            organization, chaincode, peer, self.definition(chaincode), channel=_describe_channel(chaincode, channel)
-        )
+        values = self.values(organization, chaincode, peer, self.definition(chaincode))
+        values["channel"] = _describe_channel(chaincode, channel)
         # the one chart of the five that does not read `metadata.network`
         values["metadata"] = {key: item for key, item in values["metadata"].items() if key != "network"}
         joins = self.of_role(organization, "join")
@@ -381,8 +372,7 @@ class Chaincodes(FabricView):
         """The TLS CA certificate of another organization, for the connection to its peer."""
         key = (source.name, target.name)
         if key not in self._authorities:
-            nodes = [*self.of_role(source, "orderer"), *self.of_role(source, "peer")]
-            name, enrolment = f"{source.name}-endorser-ca", self.step_id(source, nodes[0].name)
+            name, enrolment = f"{source.name}-endorser-ca", self.step_id(source, self.list_nodes(source)[0].name)
             self._authorities[key] = self.copy_to_namespace(
                 "endorser-ca", source, ("Secret", "admin-msp"), target, name, enrolment, "tlscacerts"
             )
@@ -419,18 +409,13 @@ class Chaincodes(FabricView):
             chaincode_settings: dict[str, object] = {"invokearguments": invoke_arguments(chaincode.init)}
         else:
             chaincode_settings = self.definition(chaincode)
-        values = self.values(
-            organization,
-            chaincode,
-            peer,
-            chaincode_settings,
-            channel=_describe_channel(chaincode, channel),
-            endorsers={
-                "creator": self.namespace(organization),
-                "name": " ".join(member.name for member in members),
-                "corepeeraddress": " ".join(map(self.endorser, members)),
-            },
-        )
+        values = self.values(organization, chaincode, peer, chaincode_settings)
+        values["channel"] = _describe_channel(chaincode, channel)
+        values["endorsers"] = {
+            "creator": self.namespace(organization),
+            "name": " ".join(member.name for member in members),
+            "corepeeraddress": " ".join(map(self.endorser, members)),
+        }
         authorities = self.endorser_authorities(organization, members)
         values["global"] = {**values["global"], "material": self.material(organization, peer, *authorities)}
         return self.plan_release(organization, chaincode, release, values, needs)

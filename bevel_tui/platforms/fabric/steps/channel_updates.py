@@ -18,7 +18,7 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import namespace_of, place_release
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
@@ -95,11 +95,8 @@ class Signatures(FabricView):
                 values["handed"] = f"{update.release}-handed"
             elif update.joins and definition is not None and newcomer is not None:
                 name = f"{newcomer.name}-new-data"
-                steps.append(
-                    self.copy_to_namespace(
-                        "definition", newcomer, ("ConfigMap", name), signer, name, definition.id, name
-                    )
-                )
+                source = ("ConfigMap", name)
+                steps.append(self.copy_to_namespace("definition", newcomer, source, signer, name, definition.id, name))
                 needs.append(steps[-1].id)
                 anchor = self.of_role(newcomer, "peer")[0].name
                 values |= {"definition": name, "anchor": self.address(newcomer, anchor, 7051)}
@@ -154,13 +151,8 @@ class Signatures(FabricView):
         }
         name = update.release
         step = ReleaseStep(
-            id=self.step_id(signer, name),
-            cluster=signer.cluster,
-            namespace=namespace,
-            organization=signer.name,
-            managed=signer.managed,
+            **place_release(self.network, signer, name),
             needs=tuple(dict.fromkeys([self.step_id(signer, peer), *needs])),
-            release=name,
             chart=channel_update_chart.CHART,
             chart_version=channel_update_chart.VERSION,
             origin="own",
@@ -337,9 +329,8 @@ def add_update_steps(network: Network, past: PermanentFacts, planned: Sequence[S
 def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:
     """The steps that give the channels their batch settings. A majority of the organizations with orderers signs."""
     signatures = Signatures(network)
-    signers = tuple(
-        organization.name for organization in signatures.orderers[: count_majority(len(signatures.orderers))]
-    )
+    owners = tuple(organization.name for organization in signatures.orderers)
+    signers = owners[: count_majority(len(owners))]
     steps: list[Step] = []
     for channel in channels(network):
         if channel.batch is None or channel.batch == Batch():

@@ -25,44 +25,35 @@ SYSCHANNEL = "syschannel-genesis"
 class ChannelPlanner(FabricView):
     """Plans the channels' steps after those of all organizations."""
 
-    def msp_handoffs(self, genesis: str) -> tuple[HandoffStep, ...]:
+    def msp_handoffs(self, genesis: str) -> Iterator[HandoffStep]:
         """Copy the other organizations' public MSPs, their configurations and their orderers' certificates to the
         genesis release.
 
         The copies are frozen, because the genesis Job runs only once. A renewed certificate must not require its
         reinstallation.
         """
-        handoffs: list[HandoffStep] = []
 
-        def add_handoff(
+        def hand_over(
             source: Organization, what: str, ref: tuple[str, str], file: str, by: str, keep: tuple[str, ...]
-        ) -> None:
-            needs = self.step_id(source, by)
-            handoffs.append(
-                self.handoff(
-                    what, source, ref, self.founder, genesis, f"files/{file}.json", needs, keep=keep, policy="frozen"
-                )
-            )
+        ) -> HandoffStep:
+            path, need = f"files/{file}.json", self.step_id(source, by)
+            return self.handoff(what, source, ref, self.founder, genesis, path, need, keep=keep, policy="frozen")
 
         for source in self.network.organizations:
-            orderers, peers = self.of_role(source, "orderer"), self.of_role(source, "peer")
-            name = source.name
-            if name == self.founder.name or not (orderers or peers):
+            name, nodes = source.name, self.list_nodes(source)
+            if name == self.founder.name or not nodes:
                 continue
-            add_handoff(source, "msp", ("Secret", "admin-msp"), name, [*orderers, *peers][0].name, PUBLIC_MSP)
-            if peers:
-                first = peers[0].name
-                config = ("ConfigMap", f"{first}-msp-config")
-                add_handoff(source, "msp-config", config, f"{name}-config-file", first, ("mspConfig",))
-            for orderer in orderers:
-                tls = ("Secret", f"{orderer.name}-tls")
-                what = f"orderer-tls-{orderer.name}"
-                add_handoff(source, what, tls, f"{orderer.name}-orderer-tls", orderer.name, PUBLIC_TLS)
-        return tuple(handoffs)
+            yield hand_over(source, "msp", ("Secret", "admin-msp"), name, nodes[0].name, PUBLIC_MSP)
+            for peer in self.of_role(source, "peer")[:1]:
+                config = ("ConfigMap", f"{peer.name}-msp-config")
+                yield hand_over(source, "msp-config", config, f"{name}-config-file", peer.name, ("mspConfig",))
+            for orderer in self.of_role(source, "orderer"):
+                what, tls = f"orderer-tls-{orderer.name}", ("Secret", f"{orderer.name}-tls")
+                yield hand_over(source, what, tls, f"{orderer.name}-orderer-tls", orderer.name, PUBLIC_TLS)
 
     def steps(self) -> list[Step]:
         genesis = self.of_role(self.founder, "genesis")[0]
-        handoffs = self.msp_handoffs(genesis.name)
+        handoffs = tuple(self.msp_handoffs(genesis.name))
         first = self.genesis(genesis, handoffs)
         planned: list[Step] = [*handoffs, first]
         channel_step_ids: dict[str, tuple[str, ...]] = {}
@@ -80,8 +71,7 @@ class ChannelPlanner(FabricView):
     def genesis(self, release: NamedRelease, handoffs: tuple[HandoffStep, ...]) -> ReleaseStep:
         """One Job creates the first block of every channel (2.5), or the system channel's block and the transactions
         that create the other channels (2.2). It needs the certificates of all nodes."""
-        own_nodes = (*self.of_role(self.founder, "orderer"), *self.of_role(self.founder, "peer"))
-        needs = [self.step_id(self.founder, node.name) for node in own_nodes]
+        needs = [self.step_id(self.founder, node.name) for node in self.list_nodes(self.founder)]
         orderer_owners = [organization.name for organization in self.orderers]
         values = {
             "global": self.globals(self.founder),
@@ -160,10 +150,8 @@ class ChannelPlanner(FabricView):
 
     def copied(self, what: str, name: str, target: Organization, genesis: ReleaseStep) -> HandoffStep:
         """Copy a ConfigMap of the genesis Job to another organization's namespace, with the same name."""
-        copy = self.copy_to_namespace(
-            what, self.founder, ("ConfigMap", name), target, name, genesis.id, f"{name}_base64"
-        )
-        return replace(copy, policy="frozen")
+        ref, key = ("ConfigMap", name), f"{name}_base64"
+        return replace(self.copy_to_namespace(what, self.founder, ref, target, name, genesis.id, key), policy="frozen")
 
     def hand_over_transaction(
         self, what: str, name: str, target: Organization, release: str, file: str, genesis: ReleaseStep

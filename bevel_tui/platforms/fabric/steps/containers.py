@@ -1,6 +1,6 @@
 """What changes in the containers of the Fabric charts: images, programs, writable folders, probes and the state database.
 
-`View.release` applies it to every release. A network with Bevel's images and defaults gets no change.
+`FabricView.release` applies it to every release. A network with Bevel's images and defaults gets no change.
 """
 
 from __future__ import annotations
@@ -76,20 +76,20 @@ def has_grpc_web(network: Network) -> bool:
 
 def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
     """Return the step with the network's images and state database. A Job that has finished with Bevel's images is not repeated."""
-    changes = _WITH_MAKERS_TOOLS.get(step.chart, _FOR_ALL) if images.has_makers_tools(network) else {}
+    traits = {
+        table.MAKERS_TOOLS: images.has_makers_tools(network),
+        table.MAKERS_NODES: images.has_makers_nodes(network),
+        table.WITHOUT_GRPC_WEB: not has_grpc_web(network),
+    }
+    changes = _WITH_MAKERS_TOOLS.get(step.chart, _FOR_ALL) if traits[table.MAKERS_TOOLS] else {}
     if step.chart == "fabric-ca-server" and network.has_current_defaults:
         changes = {**changes, "ca": ContainerChange(readiness=_build_probe())}
     elif step.chart == "fabric-orderernode":
         changes = {**changes, **_change_orderer(network)}
     elif step.chart == "fabric-peernode":
         changes = {**changes, **_change_peer(network, step)}
-    if step.chart in ("fabric-orderernode", "fabric-peernode") and not has_grpc_web(network):
+    if step.chart in ("fabric-orderernode", "fabric-peernode") and traits[table.WITHOUT_GRPC_WEB]:
         changes = {**changes, "grpc-web": _REMOVED}
-    traits = {
-        table.MAKERS_TOOLS: images.has_makers_tools(network),
-        table.MAKERS_NODES: images.has_makers_nodes(network),
-        table.WITHOUT_GRPC_WEB: not has_grpc_web(network),
-    }
     return upgrade_containers(step, changes, select_patches(table.WITH_CONTAINERS.get(step.chart, ()), traits))
 
 

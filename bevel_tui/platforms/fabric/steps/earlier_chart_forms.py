@@ -8,39 +8,30 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.platforms.common.container_changes import CONTAINER_CHANGES, NO_DOWNLOADS
-from bevel_tui.platforms.fabric.patch_names import (
-    CLI_STOP,
-    DIRECT_BLOCKS,
-    EVERY_ORDERER,
-    GOSSIP_ENDPOINT,
-    GOSSIP_STATE,
-    INIT_ONCE,
-    KEPT_APPROVAL,
-    METRICS,
-    NO_JOB_TOKEN,
-    ONE_JOIN_JOB,
-    OWN_PROGRAMS,
-    PEER_WAIT,
-    PROXY_NAME,
-    SOURCE_PACKAGE,
-    STOP_SIGNAL,
-    UTF8_SUBJECT,
-)
+from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.records.steps import EarlierForm
 
 #: patches that are no reason to restart a node or to repeat a finished Job
-_OPTIONAL_PATCHES = frozenset({GOSSIP_ENDPOINT, NO_JOB_TOKEN})
+_OPTIONAL_PATCHES = frozenset({patch_names.GOSSIP_ENDPOINT, patch_names.NO_JOB_TOKEN})
 #: for each chart, the patches that were added last before these
-_NEWEST_PATCHES = frozenset({KEPT_APPROVAL, EVERY_ORDERER, DIRECT_BLOCKS, CLI_STOP, ONE_JOIN_JOB})
+_NEWEST_PATCHES = frozenset(
+    {
+        patch_names.KEPT_APPROVAL,
+        patch_names.EVERY_ORDERER,
+        patch_names.DIRECT_BLOCKS,
+        patch_names.CLI_STOP,
+        patch_names.ONE_JOIN_JOB,
+    }
+)
 _LATER_PATCHES = _NEWEST_PATCHES | {
-    GOSSIP_STATE,
-    STOP_SIGNAL,
-    PROXY_NAME,
-    UTF8_SUBJECT,
-    PEER_WAIT,
-    INIT_ONCE,
-    METRICS,
-    OWN_PROGRAMS,
+    patch_names.GOSSIP_STATE,
+    patch_names.STOP_SIGNAL,
+    patch_names.PROXY_NAME,
+    patch_names.UTF8_SUBJECT,
+    patch_names.PEER_WAIT,
+    patch_names.INIT_ONCE,
+    patch_names.METRICS,
+    patch_names.OWN_PROGRAMS,
 }
 _GOSSIP = "its peer must be able to download blocks that it missed, but the installed release disables this feature"
 _ORDERERS = "the installed Job succeeded even if an orderer was not running, so the orderer might not be in the channel"
@@ -75,7 +66,8 @@ def _list_forms_with_bevels_images(
         return ()
     shared_values = {key: value for key, value in chart_values["global"].items() if key != "containerChanges"}
     values = {**chart_values, "global": shared_values}
-    patches = tuple(patch for patch in chart_patches if patch not in (CONTAINER_CHANGES, NO_DOWNLOADS, SOURCE_PACKAGE))
+    added = (CONTAINER_CHANGES, NO_DOWNLOADS, patch_names.SOURCE_PACKAGE)
+    patches = tuple(patch for patch in chart_patches if patch not in added)
     return (EarlierForm(values, patches), *earlier_forms(chart, values, patches))
 
 
@@ -85,7 +77,7 @@ def _list_older_forms(
     """The form before the newest patches, and that of version 0.1.0: certificates searched every 15 s, the CA's public address without a port, no state
     transfer between peers, no signal to the ledger programs, no metrics, and Jobs that try their peer once."""
     previous_patches, patches = _list_earlier_patches(chart_patches)
-    correction = _ORDERERS if EVERY_ORDERER in chart_patches else ""
+    correction = _ORDERERS if patch_names.EVERY_ORDERER in chart_patches else ""
     forms = [EarlierForm(chart_values, previous_patches, correction)] if previous_patches != chart_patches else []
     if chart in ("fabric-orderernode", "fabric-peernode"):
         forms.append(_make_first_node_form(chart, chart_values, patches))

@@ -12,12 +12,12 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 
 from bevel_tui.platforms.common.naming import PortMap
-from bevel_tui.platforms.common.organizations import find_organization, founder, namespace_of
+from bevel_tui.platforms.common.organizations import find_organization, founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
 from bevel_tui.platforms.fabric.history import channels_of
-from bevel_tui.platforms.fabric.names import channels, fabric_roles, releases
+from bevel_tui.platforms.fabric.names import channels, fabric_roles
 from bevel_tui.platforms.fabric.steps import channel_updates, planner
 from bevel_tui.platforms.fabric.steps.release_builder import revise_step
 from bevel_tui.records.network import Network
@@ -30,9 +30,7 @@ _MADE = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
 def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'."""
     planned = list(planner.steps(network))
-    genesis = _find_genesis(network, planned)
-    if genesis is None:
-        return planned
+    genesis = next(step for step in planned if isinstance(step, ReleaseStep) and step.chart == "fabric-genesis")
     founding_channels = {channel.name for channel in channels(past.founding)}
     later = [channel.name for channel in channels(network) if channel.name not in founding_channels]
     inputs = [step for step in planned if isinstance(step, HandoffStep) and step.target_step == genesis.id]
@@ -92,13 +90,6 @@ def _narrow_genesis(
         channel["orderers"] = [name for name in channel["orderers"] if name in owners]
         channel["participants"] = [name for name in participants if name in organizations]
     return replace(genesis, values=values)
-
-
-def _find_genesis(network: Network, planned: Sequence[Step]) -> ReleaseStep | None:
-    first = founder(network)
-    release = next(release.name for release in releases(network, first) if release.role == "genesis")
-    name = release_id(first.cluster, namespace_of(network, first), release)
-    return next((step for step in planned if isinstance(step, ReleaseStep) and step.id == name), None)
 
 
 def _find_channel(product: str, channels: Sequence[str]) -> str | None:

@@ -1,14 +1,19 @@
-"""Steps for one Fabric organization: CA, orderers, peers, and the handoffs to its peers."""
+"""Steps for one Fabric organization: CA, orderers, peers, and the handoffs to its peers.
+
+Its X.509 subject goes into the charts in two formats, each escaped for its place.
+"""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.shared_names import cluster_key, storage_class, whole_name
+from bevel_tui.platforms.common.organizations import read_subject
+from bevel_tui.platforms.common.shared_names import cluster_key, storage_class
 from bevel_tui.platforms.common.step_ids import dns_step_id
 from bevel_tui.platforms.common.volumes import uses_cluster_class
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_IMAGE
@@ -19,7 +24,6 @@ from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_role
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import FabricUser
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
-from bevel_tui.platforms.fabric.steps.subjects import ca_subject, component_subject, subject_of
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, SecretValue, Step
 
@@ -27,6 +31,8 @@ from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseSte
 CERTIFICATE_WAIT = {"retries": 300, "sleepTimeAfterError": 1}
 MSP_KEYS = ("admincerts", "cacerts", "keystore", "signcerts", "tlscacerts")
 _ORDERER_CA_FILE = "files/orderer.crt"
+#: characters with a meaning inside double quotes in Bash
+_SHELL = re.compile(r'[\\"$`]')
 
 
 def shares_storage_class(network: Network, organization: Organization, peer: str) -> Organization | None:
@@ -115,7 +121,7 @@ class Organizations(FabricView):
             values,
             (*release_steps.first_needs(self.network, organization), *(step.id for step in passwords)),
             images=("bevel-vault-mgmt",),
-            traits={table.UTF8_SUBJECT: not subject_of(organization).isascii()},
+            traits={table.UTF8_SUBJECT: not read_subject(organization).isascii()},
             produces=(Produced(secret, ("tls.crt", "tls.key"), ("tls.key",), keep=True),),
             endpoints=self.ca_endpoints(organization, release),
         )
@@ -147,9 +153,7 @@ class Organizations(FabricView):
     def enrolment_needs(self, organization: Organization, before: list[ReleaseStep]) -> tuple[str, ...]:
         """The enrolment needs the CA, the namespace's first enrolment (administrator, scripts), and the route to the
         CA: DNS and gateway."""
-        needs = [before[0].id]
-        if len(before) > 1:
-            needs.append(before[1].id)
+        needs = [step.id for step in before[:2]]
         if self.exposed:
             needs.append(dns_step_id(organization.cluster))
         return tuple(needs)
@@ -174,11 +178,7 @@ class Organizations(FabricView):
             traits={table.FIRST: first},
             rerun=True,
             # its pod mounts the system channel's genesis block, which contains the certificates
-            later=tuple(
-                ref
-                for ref in self.orderer_sets(organization)
-                if self.syschannel and ref.name == whole_name("fabric-orderernode", release.name)
-            ),
+            later=(self.orderer_set(organization, release.name),) if self.syschannel else (),
         )
 
     def peer(
@@ -309,3 +309,33 @@ class Organizations(FabricView):
             self.step_id(source, self.of_role(source, "orderer")[0].name),
             key="cacert",
         )
+
+
+def component_subject(organization: Organization) -> str:
+    """The value for ``certs.orgData.componentSubject``. The chart puts it between double quotes into a script, which
+    passes it to fabric-ca-client as a CSV list."""
+    pairs = (part.partition("=") for part in read_subject(organization).split(","))
+    parts = [f"{key.strip().upper()}={value.strip()}" for key, _, value in pairs]
+    csv_text = ",".join('"{}"'.format(part.replace('"', '""')) if '"' in part else part for part in parts)
+    return _SHELL.sub(lambda char: f"\\{char[0]}", csv_text)
+
+
+def ca_subject(organization: Organization) -> str:
+    r"""The value for ``server.subject``: ``/C=../L=../O=..`` for openssl, with ``\`` before a slash that does not
+    start a part.
+
+    ``L`` can have the form latitude/longitude/town; only the town is used. The chart puts the text between double
+    quotes into YAML, as the value of an environment variable.
+    """
+    parts = [part.partition("=") for part in read_subject(organization).split(",")]
+    attributes = {key.strip().upper(): value.strip() for key, _, value in parts}
+    if "L" in attributes:
+        attributes["L"] = attributes["L"].rpartition("/")[2]
+    attributes.setdefault("ST", attributes.get("L", "London"))
+    for_openssl = "".join(
+        f"/{key}=" + re.sub(r"[\\/+]", r"\\\g<0>", attributes[key])
+        for key in ("C", "ST", "L", "O", "OU")
+        if key in attributes
+    )
+    for_kubernetes = for_openssl.replace("$", "$$")  # which reads $(NAME) in values
+    return re.sub(r'[\\"]', r"\\\g<0>", for_kubernetes)

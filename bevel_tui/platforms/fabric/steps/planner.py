@@ -8,7 +8,7 @@ Jobs use the CA's public name, so they wait for DNS.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping
 
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.fabric import expected, monitoring
@@ -42,15 +42,5 @@ def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = N
         *channel_steps,
         *plan_batch_updates(network, channel_steps),
         *Chaincodes(network).steps(),
-        *_build_monitoring(network, planned),
+        *monitoring.plan_steps(network, planned),
     )
-
-
-def _build_monitoring(network: Network, planned: Sequence[Step]) -> Iterator[Step]:
-    if network.monitoring is None:
-        return
-    for organization in network.organizations:
-        own = [step for step in planned if isinstance(step, ReleaseStep) and step.organization == organization.name]
-        step = monitoring.build_step(network, organization, own)
-        if step is not None:
-            yield step

@@ -9,7 +9,7 @@ from typing import Any, Literal, cast
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.numbers import as_digits
-from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
+from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of, place_handoff, place_release
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS
@@ -33,7 +33,9 @@ from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.objects import Object
 from bevel_tui.records.patches import select_patches
+from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, ReleaseStep
 
 #: version of the charts that Bevel has not changed since 1.0: console and chaincode
@@ -58,19 +60,15 @@ def _pass_msp_id(step: ReleaseStep, organization: Organization) -> ReleaseStep:
     return mark_correction(Correction("chaincode-peer-msp", reason), step, corrected)
 
 
+def _add_reason(form: EarlierForm, reason: str) -> EarlierForm:
+    return replace(form, correction=f"{form.correction}; {reason}" if form.correction else reason)
+
+
 def revise_step(step: ReleaseStep, changes: Mapping[str, object]) -> ReleaseStep:
     """A planned release with these values merged into its own, and with its objects and earlier forms computed again."""
-    step = replace(step, values=_merge_values(step.values, changes))
+    step = replace(step, values=merge_trees(step.values, changes))
     forms = earlier_forms(step.chart, step.values, step.patches)
     return release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart], earlier=forms)
-
-
-def _merge_values(tree: Mapping[str, object], changes: Mapping[str, object]) -> dict[str, object]:
-    merged = dict(tree)
-    for key, new in changes.items():
-        old = merged.get(key)
-        merged[key] = _merge_values(old, new) if isinstance(old, Mapping) and isinstance(new, Mapping) else new
-    return merged
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,6 +104,10 @@ class FabricView:
     def of_role(self, organization: Organization, role: str) -> tuple[NamedRelease, ...]:
         return releases_by_role(self.network, organization).get(role, ())
 
+    def list_nodes(self, organization: Organization) -> tuple[NamedRelease, ...]:
+        """The orderers of an organization, then its peers."""
+        return (*self.of_role(organization, "orderer"), *self.of_role(organization, "peer"))
+
     def suffix(self, organization: Organization) -> str:
         """global.proxy.externalUrlSuffix: the domain behind haproxy. Without a gateway it is the namespace, as in
         Bevel's samples."""
@@ -117,9 +119,7 @@ class FabricView:
 
         The port is necessary: fabric-ca-client 1.5.17 and newer use 7054 for an address without one.
         """
-        if self.exposed:
-            return f"ca.{self.namespace(organization)}.{self.suffix(organization)}:443"
-        return f"ca.{self.namespace(organization)}:7054"
+        return self.address(organization, "ca", 7054)
 
     def address(self, organization: Organization, release: str, port: int) -> str:
         """The address of an orderer or peer for other organizations."""
@@ -157,9 +157,11 @@ class FabricView:
 
     def orderer_sets(self, organization: Organization) -> tuple[ObjectRef, ...]:
         """The StatefulSets of an organization's orderers."""
-        return tuple(
-            ObjectRef("apps/v1", "StatefulSet", whole_name("fabric-orderernode", o.name), self.namespace(organization))
-            for o in self.of_role(organization, "orderer")
+        return tuple(self.orderer_set(organization, node.name) for node in self.of_role(organization, "orderer"))
+
+    def orderer_set(self, organization: Organization, orderer: str) -> ObjectRef:
+        return ObjectRef(
+            "apps/v1", "StatefulSet", whole_name("fabric-orderernode", orderer), self.namespace(organization)
         )
 
     def peer_sets(self, organization: Organization, peer: str) -> tuple[ObjectRef, ...]:
@@ -210,22 +212,14 @@ class FabricView:
         patches = self._choose_patches(organization, release, {table.STATED_IDS: "mspIds" in values, **(traits or {})})
         if version == VERSION:
             values = shared_chart_values.with_images(self.network, values, *images)
-        namespace = self.namespace(organization)
         step = ReleaseStep(
-            id=release_id(organization.cluster, namespace, release.name),
-            cluster=organization.cluster,
-            namespace=namespace,
-            organization=organization.name,
-            managed=organization.managed,
+            **place_release(self.network, organization, release.name),
             needs=needs,
-            release=release.name,
             chart=release.chart,
             chart_version=version,
             values=values if "expects" in more else as_digits(values),
             patches=patches,
-            earlier=tuple(
-                self.correct_metrics(form, patches) for form in earlier_forms(release.chart, values, patches)
-            ),
+            earlier=self._list_earlier_forms(release.chart, values, patches),
             env=self.read_variables(release),
             **more,
         )
@@ -255,12 +249,14 @@ class FabricView:
             return {}
         return next((one.env for one in self.platform.chaincodes if one.name == release.chaincode), {})
 
-    def correct_metrics(self, form: EarlierForm, patches: tuple[str, ...]) -> EarlierForm:
-        """The earlier form of a node, with a reason for an upgrade if the preset needs its metrics, which were off."""
-        if self.network.monitoring is None or METRICS not in patches or METRICS in form.patches:
-            return form
-        reason = "it publishes no metrics"
-        return replace(form, correction=f"{form.correction}; {reason}" if form.correction else reason)
+    def _list_earlier_forms(self, chart: str, values: Object, patches: tuple[str, ...]) -> tuple[EarlierForm, ...]:
+        """Those of a node have a reason for an upgrade if the preset needs its metrics, which were off."""
+        forms = earlier_forms(chart, values, patches)
+        if self.network.monitoring is None or METRICS not in patches:
+            return forms
+        return tuple(
+            form if METRICS in form.patches else _add_reason(form, "it publishes no metrics") for form in forms
+        )
 
     def ingress_class(self, organization: Organization) -> str:
         """The IngressClass of the cluster's gateway. The charts support only haproxy."""
@@ -279,17 +275,12 @@ class FabricView:
         **more: Any,
     ) -> HandoffStep:
         """Copy to a chart file of a release, or without `file` to the object in `more`."""
-        namespace = self.namespace(source)
         return HandoffStep(
+            **place_handoff(self.network, source, target),
             id=handoff_id(what, source.name, f"{target.name}/{release}"),
-            cluster=source.cluster,
-            namespace=namespace,
-            organization=source.name,
-            managed=source.managed and target.managed,
             needs=(needs,) if isinstance(needs, str) else needs,
             estimate=0.2,
-            source=ObjectRef("v1", ref[0], ref[1], namespace),
-            target_cluster=target.cluster,
+            source=ObjectRef("v1", *ref, self.namespace(source)),
             target_step=self.step_id(target, release) if file is not None else None,
             target_file=file,
             **more,
