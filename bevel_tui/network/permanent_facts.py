@@ -69,9 +69,7 @@ def resolve_exposure(network: Network, past: PermanentFacts) -> Network:
     return network.model_copy(update={"organizations": organizations})
 
 
-def grown_ports(
-    network: Network, known: Mapping[tuple[str, str, str], int] | None = None, taken: TakenPorts | None = None
-) -> PortMap:
+def grown_ports(network: Network, known: PortMap, taken: TakenPorts | None = None) -> PortMap:
     """The p2p port of every node whose peers store it: its present port, or else the lowest free one of its gateway.
 
     Empty on platforms whose nodes discover changed ports. `taken` are ports of other networks at the same gateway, by
@@ -86,7 +84,7 @@ def grown_ports(
         if release.chart in record.ports_per_chart
     ]
     ports = {node: port for node, port in given_ports(network).items() if node in port_nodes}
-    ports.update(known or {})  # a node that leaves keeps its route until the new ones run
+    ports.update(known)  # a node that leaves keeps its route until the new ones run
     for node in port_nodes:
         if node not in ports:
             ports[node] = _find_free_port(network, node[0], ports, taken or {})
