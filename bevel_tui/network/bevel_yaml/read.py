@@ -25,12 +25,11 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     YamlDocument,
     YamlReading,
     YamlValue,
-    default_subject,
     walk_values,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import HEADINGS, Note, NoteKind, merge_notes
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import default_subject, namespace_of
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code

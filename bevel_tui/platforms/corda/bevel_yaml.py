@@ -10,11 +10,10 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     YamlReading,
     YamlValue,
     YamlWriting,
-    default_subject,
     format_lookup,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART, DERIVED, HANDED_OVER, PORTS
-from bevel_tui.platforms.common.organizations import founder
+from bevel_tui.platforms.common.organizations import default_subject, founder
 from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.settings import Corda
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from typing import cast
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap, ReleaseRole
-from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
+from bevel_tui.platforms.common.organizations import default_subject, domain_of, founder, namespace_of
 from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, whole_name, with_preserved_names
 from bevel_tui.platforms.corda.settings import Corda, CordaEnterprise, CordaRoles
 from bevel_tui.records.fields import Subject
@@ -157,7 +157,7 @@ def _make_service_url(network: Network, service: str, enterprise_service: str) -
 
 def subject_of(organization: Organization) -> Subject:
     """The organization's X.500 name."""
-    return organization.subject or f"O={organization.name.capitalize()},L=51.50/-0.13/London,C=GB"
+    return organization.subject or default_subject(organization.name)
 
 
 def legal_name(organization: Organization, release: NamedRelease) -> Subject:
