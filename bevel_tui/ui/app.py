@@ -16,25 +16,24 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from textual import constants
+from textual import constants, on, work
 from textual.app import App, SystemCommand
 from textual.binding import Binding, BindingType
 from textual.dom import DOMNode
 from textual.driver import Driver
 from textual.filter import ANSIToTruecolor, LineFilter
 from textual.screen import Screen
-from textual.widgets import OptionList
+from textual.widgets import Input, OptionList
 
 from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.ui import login_room, signals
 from bevel_tui.ui.base import close_screens_above
-from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.key_order import OrderedKeys
 from bevel_tui.ui.line_filters import ControlCharacterFilter, FailureMarker
 from bevel_tui.ui.palette import Commands, PaletteCommand
 from bevel_tui.ui.textual_internals import TerminalDriver
-from bevel_tui.ui.themes import THEMES, named_colours, reduce_colours
+from bevel_tui.ui.themes import THEMES, named_colours, read_theme, reduce_colours, save_theme
 
 if TYPE_CHECKING:
     from rich.terminal_theme import TerminalTheme
@@ -111,7 +110,7 @@ class BevelApp(OrderedKeys):
         self.sessions: list[Session] = []
         self._first = first
         self._has_all_styles = False
-        self._complaints: list[str] = []
+        self._complaint = ""
         self._quit_dialog: Dialog | None = None
         #: whether the user has confirmed quitting, and the application only waits for its runs
         self._is_quitting = False
@@ -123,9 +122,7 @@ class BevelApp(OrderedKeys):
         remembered = read_theme(theme)
         theme_name = (remembered if remembered in self.available_themes else theme) or THEMES[0].name
         if theme_name not in self.available_themes:
-            self._complaints.append(
-                f"There is no theme named {theme_name!r}. The command palette (Ctrl+P) lists the themes."
-            )
+            self._complaint = f"There is no theme named {theme_name!r}. The command palette (Ctrl+P) lists the themes."
             theme_name = THEMES[0].name
         self._set_first_theme(theme_name)
         if keymap:
@@ -187,8 +184,8 @@ class BevelApp(OrderedKeys):
             self.use_few_colours()
         self._listeners.callback(signals.listen(self._end))
         self._listeners.enter_context(login_room.offer_room(self))
-        for complaint in self._complaints:
-            self.notify(complaint, severity="warning")
+        if self._complaint:
+            self.notify(self._complaint, severity="warning")
 
     def notify(self, message: str, **options: Any) -> None:
         """Show a message. It may quote what the user has typed, so brackets are no markup."""
@@ -201,16 +198,14 @@ class BevelApp(OrderedKeys):
         yield SystemCommand("Log in again", "Begin the unfinished logins", partial(login_room.log_in_again, self))
         yield SystemCommand("Quit", "Leave bevel-tui", self.action_quit)
         for session in self.sessions:
-            yield SystemCommand(
-                f"Show the {session.title}", "The run continues in the background", partial(self.show_run, session)
-            )
+            show = partial(self.show_run, session)
+            yield SystemCommand(f"Show the {session.title}", "The run continues in the background", show)
 
     def places(self) -> Iterable[PaletteCommand]:
         """The places that do not depend on the screen: open screens, runs, and the way out."""
         for screen in reversed(self.screen_stack[:-2]):  # the last one is the list of places itself
-            heading = getattr(screen, "heading", "")
-            if heading:
-                yield PaletteCommand(heading, "open screen", partial(self.return_to, screen))
+            if heading := getattr(screen, "heading", ""):
+                yield PaletteCommand(heading, "open screen", partial(close_screens_above, self, screen))
         for session in self.sessions:
             yield PaletteCommand(session.title.capitalize(), "run", partial(self.show_run, session))
         yield PaletteCommand("Quit", "q", self.action_quit)
@@ -231,10 +226,6 @@ class BevelApp(OrderedKeys):
             self.screen.set_focus(fields[-1])
         self.call_later(self.simulate_key, key)  # a key that the dialog itself has sent would not bubble past it
 
-    def return_to(self, screen: Screen[None]) -> None:
-        """Close the screens above this one."""
-        close_screens_above(self, screen)
-
     def save_picture(self) -> None:
         """Save a picture of the screen to the current folder. Servers often have no Downloads folder."""
         path = Path(f"bevel-tui-{time.strftime('%Y%m%d-%H%M%S')}.svg")
@@ -251,13 +242,9 @@ class BevelApp(OrderedKeys):
 
         for screen in self.screen_stack:
             if isinstance(screen, DeployScreen) and screen.session is session:
-                self.return_to(screen)
+                close_screens_above(self, screen)
                 return
         self.push_screen(DeployScreen(session))
-
-    def find_dashboard(self) -> Screen[None] | None:
-        """The newest of the open dashboards."""
-        return next((each for each in reversed(self.screen_stack) if getattr(each, "heading", "") == "Dashboard"), None)
 
     def offer_transaction(self, session: Session) -> None:
         """Show the ledger that a run has deployed, with the question for a transaction."""
@@ -286,13 +273,10 @@ class BevelApp(OrderedKeys):
         self.sessions.append(session)
         return session
 
+    @on(signals.TerminalClosed)
     def _end(self) -> None:
         """Exit as interrupted, without questions. Runs stop within two seconds."""
         self.exit(int(ExitCode.INTERRUPTED))
-
-    def on_terminal_closed(self) -> None:
-        """End as after a hangup."""
-        self._end()
 
     async def on_unmount(self) -> None:
         """End every run and every simulated cluster."""
@@ -311,8 +295,6 @@ class BevelApp(OrderedKeys):
 
     def _copy_selection(self) -> bool:
         """Copy the selected text, if there is any. A field selects its text on focus, so the selection is removed."""
-        from textual.widgets import Input
-
         field = self.focused if isinstance(self.focused, Input) else None
         text = self.screen.get_selected_text() or (field.selected_text if field and not field.password else "")
         if not text:
@@ -334,12 +316,13 @@ class BevelApp(OrderedKeys):
         self._is_quitting = True
         if running:
             self.notify(f"Stopping the {_name_runs(running)} now.", severity="warning")
-        self.run_worker(self._exit_interrupted(running), name="leaving")
+        self._exit_after(running, _LONGEST_STOP, self._end)
 
-    async def _exit_interrupted(self, running: list[Session]) -> None:
+    @work(name="leaving")
+    async def _exit_after(self, running: list[Session], limit: float | None, leave: Callable[[], None]) -> None:
         with suppress(TimeoutError):  # `on_unmount` cancels a run that is still active
-            await asyncio.wait_for(_wait_for_runs(running), _LONGEST_STOP)
-        self._end()
+            await asyncio.wait_for(_wait_for_runs(running), limit)
+        leave()
 
     async def action_quit(self) -> None:
         """Quit. Ask first if something would be lost."""
@@ -392,11 +375,7 @@ class BevelApp(OrderedKeys):
             session.control.stop()
         self._is_quitting = True
         self.notify("bevel-tui quits when the running steps have finished. To quit now, press Ctrl+C.")
-        self.run_worker(self._exit_after(running), name="leaving")
-
-    async def _exit_after(self, running: list[Session]) -> None:
-        await _wait_for_runs(running)
-        self._exit_with_run_code()
+        self._exit_after(running, None, self._exit_with_run_code)
 
 
 def _name_runs(sessions: list[Session]) -> str:
@@ -411,6 +390,5 @@ async def _wait_for_runs(sessions: list[Session]) -> None:
 def _list_losses(screen: Screen[None]) -> Iterable[str]:
     """The losses that quitting would cause, one sentence each."""
     for ask in (getattr(screen, "unsaved", None), getattr(screen, "ends", None)):
-        sentence = ask() if ask is not None else None
-        if sentence:
+        if ask is not None and (sentence := ask()):
             yield sentence

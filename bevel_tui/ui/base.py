@@ -18,7 +18,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from typing import Any, ClassVar
+from typing import ClassVar
 
 from textual import events, on
 from textual.app import App, ComposeResult
@@ -38,7 +38,7 @@ from bevel_tui.ui.widgets.header import Header
 FILTER = Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list, or search the text")
 
 
-def close_screens_above(app: App[Any], screen: Screen[Any]) -> None:
+def close_screens_above(app: App[int], screen: Screen[None]) -> None:
     """The screens in between do not resume, so they begin no work while they close."""
     stack = app.screen_stack
     for closing in stack[stack.index(screen) + 1 : -1]:
@@ -122,8 +122,7 @@ class BaseScreen(SteadyScreen):
         """Open the filter of the focused list or text. Without one, take the first list of the screen."""
         from bevel_tui.ui.filter_line import Filterable, FilterLine
 
-        lines = self.query(FilterLine)
-        if lines:
+        if lines := self.query(FilterLine):
             lines.first().query_one(Input).focus()
             return
         candidates = [*(self.focused.ancestors_with_self if self.focused else ()), *self.focus_chain]
@@ -144,9 +143,8 @@ class BaseScreen(SteadyScreen):
 
     def action_go(self) -> None:
         """Offer every place to which the user can go from here."""
-        self.app.push_screen(
-            CommandPalette(providers=[PlaceProvider], placeholder="Go to an object, a cluster or a page")
-        )
+        placeholder = "Go to an object, a cluster or a page"
+        self.app.push_screen(CommandPalette(providers=[PlaceProvider], placeholder=placeholder))
 
     def places(self) -> Iterable[PaletteCommand]:
         """The places that this screen knows, for the key `:`. Their help holds other words that find them."""

@@ -14,6 +14,7 @@ from textual.widgets import Static
 
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.widgets.dialog import show_error
 from bevel_tui.ui.wizard.start import StartScreen
@@ -114,7 +115,7 @@ class DemoApp(BevelApp):
             self._dashboard = self._build_dashboard(network, kubeconfig)
             await self.push_screen(self._dashboard)
         elif self._dashboard in self.screen_stack:
-            self.return_to(self._dashboard)
+            close_screens_above(self, self._dashboard)
         self.stage = "broken" if self.stage == "deployed" else "healed"
         if self._dashboard in self.screen_stack:
             self._dashboard.action_tab("nodes")

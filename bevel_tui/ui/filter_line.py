@@ -64,7 +64,6 @@ class FilterLine(Horizontal):
         self.apply()
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
-        """Go back to the list after Enter."""
         event.stop()
         if getattr(self.subject, "row_count", None) == 0:
             self.post_message(self.Unmatched(event.value.strip()))

@@ -17,7 +17,7 @@ from textual.widgets import Static
 
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.ui.themes import join_lines
-from bevel_tui.ui.widgets.key_links import link_keys
+from bevel_tui.ui.widgets.dialog import link_keys
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, measure, wrap
 
@@ -100,27 +100,20 @@ class HelpScreen(ModalScreen[None]):
         self._shows_names = False
 
     def compose(self) -> ComposeResult:
-        with VerticalScroll(id="help", classes="dialog"):
+        with VerticalScroll(id="help", classes="dialog") as box:
+            box.border_title = f"Help: {self._heading}" if self._heading else "Help"
+            box.border_subtitle = link_keys(("n", "Names for the settings file"), ("escape", "Close"))
             is_about_field = "Wizard" in self._groups  # there, F1 asks what to answer
             text = [Static(Content(self._text), classes="prose")] if self._text else []
             keys = Static(id="help-keys", classes="prose")
             yield from (*text, keys) if is_about_field else (keys, *text)
 
-    def on_mount(self) -> None:
-        box = self.query_one("#help")
-        box.border_title = f"Help: {self._heading}" if self._heading else "Help"
-        box.border_subtitle = link_keys(("n", "Names for the settings file"), ("escape", "Close"))
-
     def on_resize(self) -> None:
-        self.query_one("#help").styles.width = self._choose_width()
-        self.query_one("#help-keys", Static).update(self._draw_keys())
-
-    def _choose_width(self) -> int:
         room = self.app.size.width * 96 // 100
-        return min(room, _WIDE if room >= 110 else _NARROW)
+        self.query_one("#help").styles.width = width = min(room, _WIDE if room >= 110 else _NARROW)
+        self.query_one("#help-keys", Static).update(self._draw_keys(width - _FRAME))
 
-    def _draw_keys(self) -> Content:
-        width = self._choose_width() - _FRAME
+    def _draw_keys(self, width: int) -> Content:
         has_two_columns = width > _NARROW
         canvas = Canvas(width // 2 - 2 if has_two_columns else width)
         blocks = [self._draw_group(title, rows, canvas) for title, rows in self._groups.items()]
@@ -136,7 +129,6 @@ class HelpScreen(ModalScreen[None]):
         return [*lines, ()]
 
     def action_names(self) -> None:
-        """Show or hide the name of each key in the keymap."""
         self._shows_names = not self._shows_names
         self.on_resize()
 

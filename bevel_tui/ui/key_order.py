@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
+from dataclasses import dataclass
 from typing import ClassVar
 
 from textual import events
@@ -26,12 +27,12 @@ _EXTENSIONS = 4
 _ROUNDS = 2
 
 
+@dataclass
 class KeyHandled(Message):
     """Posted after a key. When the application receives it, the key has been handled."""
 
-    def __init__(self, number: int, rounds: int) -> None:
-        super().__init__()
-        self.number, self.rounds = number, rounds
+    number: int
+    rounds: int
 
 
 class OrderedKeys(GuardedApp):

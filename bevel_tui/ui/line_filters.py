@@ -64,10 +64,7 @@ class FailureMarker(LineFilter):
         self._badge = Style(bgcolor="#ffffff" if theme.dark else "#000000")
 
     def _find_style(self, rgb: tuple[int, int, int]) -> Style | None:
-        for known, style in self._styles.items():
-            if _is_near(known, rgb):
-                return style
-        return None
+        return next((style for known, style in self._styles.items() if _is_near(known, rgb)), None)
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
         """The line with these marks."""

@@ -17,8 +17,6 @@ MENU = {
 }
 #: the same without the menu
 VERBS = tuple(
-    Binding(
-        "plus" if key == "+" else key, f"manage('{verb}')", words, show=False, id=f"network.{verb.replace('_', '-')}"
-    )
+    Binding(key.replace("+", "plus"), f"manage('{verb}')", words, show=False, id=f"network.{verb.replace('_', '-')}")
     for verb, (key, words) in MENU.items()
 )

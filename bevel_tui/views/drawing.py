@@ -16,7 +16,7 @@ from typing import NamedTuple
 from rich.cells import cell_len
 
 from bevel_tui.views.state_labels import Line, Span, draw_sign, glyph, plural, style
-from bevel_tui.views.text_width import Canvas, measure
+from bevel_tui.views.text_width import Canvas, draw_frame, measure
 
 #: the state of a part of a network that is not deployed yet, and about which nothing is known
 PLANNED = "planned"
@@ -144,18 +144,17 @@ class _Detail(IntEnum):
 _Inner = tuple[Line, DrawingPart | None]
 
 
-def find_worst(states: Iterable[str], default: str = PLANNED) -> str:
+def find_worst(states: Iterable[str]) -> str:
     """The most urgent of these states."""
     known_states = {"ok" if state == "unchanged" else state for state in states}
-    return next((state for state in _WORST_FIRST if state in known_states), default)
+    return next((state for state in _WORST_FIRST if state in known_states), PLANNED)
 
 
 def name_role(release: str, organization: str) -> str:
     """The role of a node, from the name of its release: ``member`` for ``member-carrier-1``, ``peer`` for ``peer0``."""
-    without_organization = (
-        re.sub(rf"(^|-){re.escape(organization)}(?=-|$|console)", "", release) if organization else release
-    )
-    words = [word for word in re.split(r"[-0-9]+", without_organization) if word]
+    if organization:
+        release = re.sub(rf"(^|-){re.escape(organization)}(?=-|$|console)", "", release)
+    words = [word for word in re.split(r"[-0-9]+", release) if word]
     roles = [word for word in words if word != "node"] or words or ["service"]
     return "CA" if roles[-1] == "ca" else roles[-1]
 
@@ -292,15 +291,8 @@ def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, n
     if cluster.phases:  # the lines tell the state, so a bright frame would only look like the focus
         edge = "cyan" if name_style == "match" else "dim"
         title = label.fit(*title, (f"  {cluster.owners}".rstrip(), "dim"))
-
-    def draw_border(start: str, text: Line, end: str) -> Line:
-        spaced = ((" ", ""), *text, (" ", "")) if text else ()
-        return ((start, edge), *spaced, ("─" * (canvas.width - 3 - measure(spaced)) + end, edge))
-
-    lines = [draw_border("╭─", title, "╮")]
-    for inner, _ in [*content, *[((), None)] * (canvas.height - 2 - len(content))]:
-        lines.append((("│ ", edge), *inner, (" " * (canvas.width - 4 - measure(inner)), ""), (" │", edge)))
-    return [*lines, draw_border("╰─", _draw_gateway(cluster, label), "╯")]
+    lines = [line for line, _ in content] + [()] * (canvas.height - 2 - len(content))
+    return draw_frame(lines, canvas, title, edge=edge, foot=_draw_gateway(cluster, label))
 
 
 def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:
@@ -364,12 +356,9 @@ def _draw_roles(nodes: Sequence[DrawnNode], canvas: Canvas, detail: _Detail) -> 
 
 def _draw_nodes(nodes: Sequence[DrawnNode], width: int) -> Line:
     """A sign for each node; their number if the signs do not fit."""
-    if 2 * len(nodes) - 1 <= width:
-        return tuple(
-            ((" " if index else "") + _sign_node(node.state), style(node.state)) for index, node in enumerate(nodes)
-        )
-    if len(nodes) <= width:
-        return tuple((_sign_node(node.state), style(node.state)) for node in nodes)
+    gap = " " if 2 * len(nodes) - 1 <= width else ""
+    if gap or len(nodes) <= width:
+        return tuple(((gap if n else "") + _sign_node(node.state), style(node.state)) for n, node in enumerate(nodes))
     state = find_worst(node.state for node in nodes)
     ready = sum(node.state in ("ok", "unchanged") for node in nodes)
     return ((f"{_sign_node(state)} {f'{ready}/' if ready else ''}{len(nodes)}", style(state)),)

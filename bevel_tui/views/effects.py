@@ -31,6 +31,11 @@ def list_effect_lines(preview: Preview) -> list[str]:
     return [f"{sign} {sentence}" for sign, sentence in list_signed_effects(preview)]
 
 
+def list_needed_names(preview: Preview) -> tuple[str, ...]:
+    """The names that the user must type, because the run destroys their data."""
+    return tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs))
+
+
 def _choose_sign(effect: Effect) -> str:
     if effect.kind == "never":
         return "✗"

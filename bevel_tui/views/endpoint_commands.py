@@ -1,4 +1,4 @@
-"""Shell commands that call an endpoint."""
+"""How applications connect to a deployed network: its endpoints, and shell commands that call them."""
 
 from __future__ import annotations
 
@@ -6,6 +6,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from urllib.parse import urlsplit
 
 from bevel_tui.records.events import EndpointSummary
+from bevel_tui.views.next_steps import NextStep
+from bevel_tui.views.state import RunView
+from bevel_tui.views.state_labels import Line
+from bevel_tui.views.text_width import Canvas, command, wrap, wrap_fact
 
 _DEFAULT_PORTS = {"https": 443, "wss": 443, "grpcs": 443, "tls": 443, "ssl": 443}
 _UPGRADE = "-H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=='"
@@ -42,13 +46,13 @@ def call(endpoint: EndpointSummary, platform: str, loopbacks: Mapping[str, str] 
 
     With a token, it reads the files that `bevel-tui connect` writes.
     """
-    command = _call_without_token(endpoint, platform, (loopbacks or {}).get(endpoint.url))
+    request = _call_without_token(endpoint, platform, loopbacks.get(endpoint.url) if loopbacks else None)
     if not endpoint.needs_token:
-        return command
+        return request
     # curl reads the header from a pipe, because other users of the machine can see arguments
     files = f"{endpoint.organization}-rpc"
     header = f"sed 's/^/Authorization: Bearer /' {files}.token"
-    return f"{header} | {command} -H @- --cacert {files}.pem"
+    return f"{header} | {request} -H @- --cacert {files}.pem"
 
 
 def _call_without_token(endpoint: EndpointSummary, platform: str, loopback: str | None) -> str:
@@ -70,3 +74,57 @@ def _call_without_token(endpoint: EndpointSummary, platform: str, loopback: str 
     method, params = record.shell_question
     body = f'{{"jsonrpc":"2.0","id":1,"method":"{method}","params":{params}}}'
     return f"curl -sS {endpoint.url}{detour} -H 'Content-Type: application/json' -d '{body}'"
+
+
+def draw_connection_help(
+    view: RunView,
+    canvas: Canvas,
+    *,
+    files: Sequence[tuple[str, str]] = (),
+    steps: Sequence[NextStep] = (),
+    loopbacks: Mapping[str, str] | None = None,
+) -> list[Line]:
+    """Endpoints with example calls, `files` (label, path), and the next commands."""
+    lines: list[Line] = []
+    if view.simulated:
+        reach = "The example calls work while this program runs." if loopbacks else "Only bevel-tui can reach them."
+        lines += wrap(canvas, (f"The addresses are simulated. {reach}", "yellow"))
+    lines += draw_endpoints(view.endpoints, view.platform, canvas, loopbacks)
+    if files:
+        lines += [(), (("Files", "bold"),)]
+        for label, path in files:
+            lines += wrap(canvas, (f"  {label}: ", "dim"), path, hang=4)
+    if steps:
+        lines += [(), (("Next", "bold"),)]
+        for step in steps:
+            lines += wrap(canvas, (f"  {step.purpose}:", "dim"), hang=4)
+            lines += command(canvas, step.command, indent=4)
+    return lines if view.simulated else lines[1:]
+
+
+def draw_endpoints(
+    all_endpoints: Iterable[EndpointSummary], platform: str, canvas: Canvas, loopbacks: Mapping[str, str] | None = None
+) -> list[Line]:
+    """Endpoints by organization, each with an example call for its first one. Those that applications use come first."""
+    lines: list[Line] = []
+    groups: dict[tuple[str, str], list[EndpointSummary]] = {}
+    for endpoint in all_endpoints:
+        groups.setdefault((endpoint.cluster, endpoint.organization), []).append(endpoint)
+    for (cluster, organization), group in groups.items():
+        lines += [(), ((organization, "bold"), (f"  in {cluster}", "dim"))]
+        group.sort(key=lambda each: (not each.exposed, not each.is_main))
+        names = [name_endpoint(each) for each in group]
+        width = min(max(map(len, names)), canvas.width - 4 - max(len(each.url) for each in group))
+        for name, endpoint in zip(names, group, strict=True):
+            inside = ("" if endpoint.exposed else "  inside the cluster only", "dim")
+            address = (endpoint.url, "bold" if endpoint.is_main else "")
+            lines += wrap(canvas, (f"  {name.ljust(width)}  ", "dim"), address, inside, hang=4)
+            if endpoint.exposed and endpoint is group[0]:
+                lines += _draw_call(endpoint, call(endpoint, platform, loopbacks), canvas)
+    return lines
+
+
+def _draw_call(endpoint: EndpointSummary, text: str, canvas: Canvas) -> list[Line]:
+    note: list[Line] = [(("    With the files of bevel-tui connect:", "dim"),)] if endpoint.needs_token else []
+    has_room = max(map(len, text.split())) + 8 <= canvas.width
+    return note + (command(canvas, text, indent=4) if has_room else wrap_fact(canvas, "    $ ", text, "cyan"))

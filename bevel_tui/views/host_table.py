@@ -13,17 +13,9 @@ from typing import NamedTuple
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.views import host_rows
 from bevel_tui.views.checks import cells, place
-from bevel_tui.views.host_rows import (
-    GATEWAY_ONLY,
-    HERE,
-    PENDING,
-    STAGES,
-    HostRow,
-    find_domain,
-    find_worst_state,
-    is_bad,
-)
+from bevel_tui.views.host_rows import GATEWAY_ONLY, HERE, PENDING, STAGES, HostRow, is_bad
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
@@ -62,7 +54,7 @@ def name_origin(origin: str) -> str:
 def judge_origin(rows: Iterable[HostRow]) -> str:
     """Whether all names can be reached from one origin. Warnings about exposure or the ledger do not count."""
     warned = ("exposure", "ledger")
-    return find_worst_state(
+    return host_rows.find_worst_state(
         "ok" if row.problem is not None and row.state == "warning" and row.problem.category in warned else row.state
         for row in rows
     )
@@ -129,9 +121,8 @@ def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brie
     """The name of an origin after the sign of its state. Unless `is_brief`, it says if pods have only tested gateways."""
     state = judge_origin(rows)
     state = _SHOWN_AS.get(state, state)
-    scope = (
-        " (gateways only)" if state == "ok" and not is_brief and any(row.answer == GATEWAY_ONLY for row in rows) else ""
-    )
+    is_partial = state == "ok" and any(row.answer == GATEWAY_ONLY for row in rows)
+    scope = " (gateways only)" if is_partial and not is_brief else ""
     return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}{scope}", style(state))
 
 
@@ -158,7 +149,7 @@ class _ClusterRows:
     """The rows of a cluster, and their labels without the domain that the heading has."""
 
     def __init__(self, name: str, rows: Sequence[HostRow]) -> None:
-        self.name, self.rows, self._domain = name, rows, find_domain(name, rows)
+        self.name, self.rows, self._domain = name, rows, host_rows.find_domain(name, rows)
         self.is_folded = len(rows) == 1 and rows[0].size > 1 and rows[0].state == "ok"
         self.labels = [self._name_row(row) for row in rows]
 
@@ -245,17 +236,14 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     """The selected row in words."""
     check = row.problem or (None if row.host else row.checks[0])
     if check is not None:
-        problem = replace(from_check(check), places=())
-        return draw_problem(
-            problem if is_bad(check.status) else replace(problem, severity="info"), canvas, evidence=False
-        )
+        problem = replace(from_check(check), places=(), evidence=())
+        return draw_problem(problem if is_bad(check.status) else replace(problem, severity="info"), canvas)
     sign = canvas.sign(row.state)
     if not row.checks:
         title, text = row.host, "Its checks have not begun yet."
     elif row.size > 1:
-        return wrap(
-            canvas, sign, (f"{row.size} host names in {row.cluster}: {row.answer}.", "bold"), " Enter lists them."
-        )
+        title = f"{row.size} host names in {row.cluster}: {row.answer}."
+        return wrap(canvas, sign, (title, "bold"), " Enter lists them.")
     elif origin != HERE:
         steps = [words for words, state in zip(_POD_STEPS, row.stages, strict=False) if state == "ok"]
         title, text = row.host, f"A pod in {origin} {join_names(steps)}."

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
@@ -70,19 +70,15 @@ class LedgerView:
 
     def measure_activity(self, now: float, minutes: int) -> list[Activity]:
         """The activity in each of the last minutes, the present one last. Begins with the oldest known block."""
-        times = [block.time for block in self.blocks if block.time is not None]
-        if not times:
-            return []
-        known_minutes = min(int(max(now - min(times), 0.0) // 60) + 1, minutes)
-        activity = [Activity()] * known_minutes
+        blocks: Counter[int] = Counter()
+        transactions: Counter[int] = Counter()
         for block in self.blocks:
-            age = int(max(now - block.time, 0.0) // 60) if block.time is not None else known_minutes
-            if age < known_minutes:
-                minute = activity[known_minutes - 1 - age]
-                activity[known_minutes - 1 - age] = Activity(
-                    minute.blocks + 1, minute.transactions + len(block.transactions)
-                )
-        return activity
+            if block.time is not None:
+                age = int(max(now - block.time, 0.0) // 60)
+                blocks[age] += 1
+                transactions[age] += len(block.transactions)
+        known_minutes = min(max(blocks, default=-1) + 1, minutes)
+        return [Activity(blocks[age], transactions[age]) for age in reversed(range(known_minutes))]
 
     def describe_state(self, now: float) -> str:
         """The newest block with its age, and the activity per minute, as one line."""
@@ -90,20 +86,16 @@ class LedgerView:
             latest = max(self._newest.values(), default=None)
             return "no blocks" if latest is None else f"no blocks in this selection; the latest is {latest}"
         newest = max(self.blocks, key=lambda block: (block.time or 0.0, block.number))
-        text = f"block {newest.number}" + (f" of {newest.channel}" if newest.channel else "")
-        if newest.time is not None:
-            text += f", {duration(max(now - newest.time, 0.0))} old"
-        return clean(text + self._describe_rates(now))
+        age = "" if newest.time is None else f", {duration(max(now - newest.time, 0.0))} old"
+        return clean(_name_block(newest) + age + self._describe_rates(now))
 
     def _describe_rates(self, now: float) -> str:
         recent = [block for block in self.blocks if block.time is not None and now - block.time <= _WINDOW]
         if len(recent) < 2:
             return ""
         seconds = max(now - min(block.time or now for block in recent), 1.0)
-        transactions = sum(len(block.transactions) for block in recent)
-        return (
-            f"; {len(recent) * 60 / seconds:.1f} blocks and {transactions * 60 / seconds:.1f} transactions per minute"
-        )
+        transaction_rate = sum(len(block.transactions) for block in recent) * 60 / seconds
+        return f"; {len(recent) * 60 / seconds:.1f} blocks and {transaction_rate:.1f} transactions per minute"
 
 
 def select_organization(block: LedgerBlock, organization: str) -> LedgerBlock | None:
@@ -139,12 +131,15 @@ def count_arrivals(heights: Iterable[NodeHeight], channel: str, block: int) -> d
     return counts
 
 
+def _name_block(block: LedgerBlock) -> str:
+    return f"block {block.number}" + (f" of {block.channel}" if block.channel else "")
+
+
 def describe_block(block: LedgerBlock) -> str:
     """Number, channel and transactions of a block in a few words."""
-    name = f"block {block.number}" + (f" of {block.channel}" if block.channel else "")
     proposer = f" by {block.proposer}" if block.proposer else ""
     count = len(block.transactions)
-    return clean(f"{name}{proposer}, {plural(count, 'transaction') if count else 'empty'}")
+    return clean(f"{_name_block(block)}{proposer}, {plural(count, 'transaction') if count else 'empty'}")
 
 
 def describe_result(transaction: LedgerTransaction) -> str:

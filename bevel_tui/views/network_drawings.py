@@ -2,25 +2,20 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from bevel_tui.diagnosis.health.judge import judge_health, judge_links
+from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.relations.network_presence import is_installed
 from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.network.wizard import choices, fields, questions, tables
+from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, find_worst, name_role
-from bevel_tui.views.overview import find_network
+from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, find_network
 from bevel_tui.views.state_labels import few
-
-if TYPE_CHECKING:
-    from bevel_tui.diagnosis.health.model import BrokenLink, Health
-    from bevel_tui.network.wizard.answers import Draft
-    from bevel_tui.records.findings import Diagnosis
-    from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
-    from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 
 #: the most signs for one role; the rules refuse larger numbers, but the user may have typed one
 _MOST_NODES = 100

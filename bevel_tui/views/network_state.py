@@ -119,9 +119,9 @@ class NetworkState:
         """Such as ``✓``."""
         return glyph(_LOOKS[self.name].sign, unicode=unicode)
 
-    def draw_badge(self, *, unicode: bool = True) -> Span:
+    def draw_badge(self) -> Span:
         """The sign and the word, on the colour of the state."""
-        return f" {self.draw_sign(unicode=unicode)} {self.word.upper()} ", f"reverse {self.style}".strip()
+        return f" {self.draw_sign()} {self.word.upper()} ", f"reverse {self.style}".strip()
 
 
 _ASKING = NetworkState("asking", "Asking the nodes")
@@ -291,9 +291,8 @@ def _judge_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) ->
     if line is None or answer != "yes":
         return NetworkState("unknown", "Ledger may not take transactions", reason)
     if blocked := line.facts.get("not-from", "").split():
-        return NetworkState(
-            "degraded", f"Ledger takes transactions, but not from {join_names(blocked, most=3)}", reason
-        )
+        names = join_names(blocked, most=3)
+        return NetworkState("degraded", f"Ledger takes transactions, but not from {names}", reason)
     if has_errors or line.status != "ok":
         return NetworkState("degraded", f"Ledger takes transactions, but {reason or 'has a problem'}")
     return NetworkState("running", "Ledger takes transactions")

@@ -106,9 +106,8 @@ def _after_rehearsal(preset: str | None, flags: str) -> Iterator[NextStep]:
         name = f"--preset {quoted(preset)}"
         yield NextStep("See every step of the plan", f"bevel-tui plan {name}{flags}")
         yield NextStep("Rehearse again", f"bevel-tui deploy {name}{flags} --sandbox")
-        yield NextStep(
-            "Start long-running simulated clusters to use with kubectl and helm", f"bevel-tui sandbox up {name}"
-        )
+        purpose = "Start long-running simulated clusters to use with kubectl and helm"
+        yield NextStep(purpose, f"bevel-tui sandbox up {name}")
 
 
 def _after_failure(finished: RunFinished, options: _Options, *, records_missing: bool) -> Iterator[NextStep]:
@@ -119,9 +118,8 @@ def _after_failure(finished: RunFinished, options: _Options, *, records_missing:
             yield NextStep("Rehearse on simulated clusters", f"bevel-tui deploy{preset} --sandbox")
         return
     if records_missing and preset:
-        yield NextStep(
-            "Show the DNS records to create, in your provider's format", f"bevel-tui dns{preset}{kubeconfig}"
-        )
+        show_records = f"bevel-tui dns{preset}{kubeconfig}"
+        yield NextStep("Show the DNS records to create, in your provider's format", show_records)
     elif finished.outcome != "interrupted":  # the user knows why that run ended
         yield NextStep("Find the causes", f"bevel-tui diagnose{preset}{kubeconfig}")
     if preset:

@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.diagnosis.relations.network_presence import is_stopped
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.views import object_health
 from bevel_tui.views.one_network import find_network_name
@@ -80,10 +81,10 @@ class ClusterRow:
 class Overview:
     """The tables of the overview."""
 
-    networks: tuple[str, ...]
-    platforms: tuple[str, ...]
-    clusters: tuple[ClusterRow, ...]
-    simulated: bool
+    networks: tuple[str, ...] = ()
+    platforms: tuple[str, ...] = ()
+    clusters: tuple[ClusterRow, ...] = ()
+    simulated: bool = False
     #: the networks that were removed with their data kept
     stopped: tuple[str, ...] = ()
 
@@ -177,9 +178,9 @@ def _cluster_row(
         row = _organization_row(snapshot, cluster, place, findings)
         if place.network in unfinished and row.state == "failed" and not row.errors:
             row = replace(row, state="waiting")
-        rows.append(
-            replace(row, state="stopped") if place.network in stopped and row.state in {"absent", "waiting"} else row
-        )
+        if place.network in stopped and row.state in {"absent", "waiting"}:
+            row = replace(row, state="stopped")
+        rows.append(row)
     nodes, access = cluster.of("Node"), cluster.access
     return ClusterRow(
         cluster.cluster,
@@ -260,12 +261,8 @@ def _count_releases(snapshot: Snapshot, cluster: ClusterSnapshot, place: Overvie
 
 def list_figures(snapshot: Snapshot, place: OverviewPlace) -> list[LedgerFigures]:
     """What the nodes of an organization report."""
-    return [
-        node
-        for node in snapshot.ledgers
-        if (node.cluster, node.organization) == (place.cluster, place.organization)
-        and node.network in {"", place.network}
-    ]
+    in_network = (node for node in snapshot.ledgers if node.network in {"", place.network})
+    return [node for node in in_network if (node.cluster, node.organization) == (place.cluster, place.organization)]
 
 
 def sum_up_figures(figures: Sequence[LedgerFigures]) -> tuple[int | None, int | None]:
@@ -287,13 +284,10 @@ def _gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[st
         for endpoint in network.endpoints
         if endpoint.cluster == cluster.cluster and endpoint.gateway
     )
-    gateway_addresses: list[str] = []
-    for name in names:
-        namespace, _, service = name.partition("/")
-        obj = cluster.find("Service", namespace, service)
-        if obj is not None:
-            gateway_addresses += object_health.list_addresses(obj)
-    return tuple(gateway_addresses)
+    addresses: list[str] = []
+    for namespace, _, service in (name.partition("/") for name in names):
+        addresses += object_health.list_addresses(KubeService(cluster.find("Service", namespace, service)))
+    return tuple(addresses)
 
 
 def _count_passed(snapshot: Snapshot, cluster: ClusterSnapshot, categories: set[str]) -> tuple[int, int]:

@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     from bevel_tui.records.findings import Finding
 
 _EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command destroys data."}
+#: findings of the kind Ledger have the name of a node, except those with these codes
+_ABOUT_NETWORK = frozenset({"NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"})
 #: the most places that are named, and the most characters of their names; the others are counted
 _NAMED_PLACES, _PLACES_WIDTH = 6, 90
 
@@ -59,14 +61,8 @@ def from_error(error: BevelError) -> Problem:
 def from_finding(finding: Finding, place: str | None = None) -> Problem:
     """The problem that a finding reports. `place` replaces the name of its Kubernetes object."""
     from bevel_tui.diagnosis.short_findings import list_new_evidence, split_cause
-    from bevel_tui.views.finding_subject import name_subject
 
-    if place is None and finding.kind == "Ledger":  # its name is that of a network or of a node
-        place = f"the ledger of {finding.name}"
-    elif place is None and finding.name == finding.cluster:
-        place = f"cluster {finding.name}"
-    elif place is None:
-        place = f"{name_subject(finding)} in {'/'.join(filter(None, (finding.cluster, finding.namespace)))}"
+    place = _name_place(finding) if place is None else place
     cause, *details = split_cause(finding)
     return Problem(
         cause,
@@ -82,6 +78,17 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
         effect=finding.effect or "",
         is_final=finding.terminal,
     )
+
+
+def _name_place(finding: Finding) -> str:
+    from bevel_tui.views.finding_subject import name_subject
+
+    if finding.kind == "Ledger" and finding.code in _ABOUT_NETWORK:
+        return f"the ledger of {finding.name}"
+    if finding.kind != "Ledger" and finding.name == finding.cluster:
+        return f"cluster {finding.name}"
+    subject = f"node {finding.name}" if finding.kind == "Ledger" else name_subject(finding)
+    return f"{subject} in {'/'.join(filter(None, (finding.cluster, finding.namespace)))}"
 
 
 def from_check(check: CheckResult) -> Problem:

@@ -53,9 +53,8 @@ def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
     has_new_authority = any(renewal.role == "ca" for renewal in renewed)
     sentences = []
     if has_new_authority:
-        sentences.append(
-            f"Next, update the releases that contain the old CA certificate: bevel-tui deploy {network.name}"
-        )
+        command = f"bevel-tui deploy {network.name}"
+        sentences.append(f"Next, update the releases that contain the old CA certificate: {command}")
     if has_new_authority and not all(organization.managed for organization in network.organizations):
         sentences.append("Next, send the new CA certificate to the other operators: bevel-tui handoff export --help")
     elif _list_shared_secrets(network) & {renewal.name for renewal in renewed if renewal.role == "tls"}:

@@ -55,11 +55,6 @@ class PresetComparison:
     preview: Preview
 
     @property
-    def needed_names(self) -> tuple[str, ...]:
-        """The names that the user must type, because the deployment destroys their data."""
-        return tuple(dict.fromkeys(change.needs for change in self.preview.changes if change.needs))
-
-    @property
     def is_refused(self) -> bool:
         """Whether no consent can make the deployment possible."""
         return any(change.group == "refuse" and not change.needs for change in self.preview.changes)
@@ -73,10 +68,8 @@ def draw_comparison(comparison: PresetComparison, canvas: Canvas, *, brief: bool
     if not preset_rows and not preview.changes:
         state = "was changed manually" if staying else "is running as described"
         return wrap(canvas, ("✓ ", "green"), f"Network {network.name} {state}. Nothing would change.") + staying
-    effects, end = (
-        _draw_list(list_signed_effects(preview), canvas, _STYLES) + staying,
-        (("Everything else stays as it is.", "dim"),),
-    )
+    effects = _draw_list(list_signed_effects(preview), canvas, _STYLES) + staying
+    end = (("Everything else stays as it is.", "dim"),)
     cluster_rows = list_cluster_changes(comparison)
     if brief:
         return [*effects, *_draw_differences({"": [row for row in cluster_rows if row.sign in "-✗"]}, canvas), end]

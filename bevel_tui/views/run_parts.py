@@ -7,20 +7,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Literal
 
+from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import ExitCode
-from bevel_tui.records.events import (
-    DnsWaiting,
-    FindingRaised,
-    LogLine,
-    ReleaseApplied,
-    ResourceChanged,
-    RunFinished,
-    RunOutcome,
-    StepFinished,
-    StepStarted,
-    StepWaiting,
-)
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.state_labels import OF_OBJECTS, word
 
@@ -33,7 +22,7 @@ BAD: frozenset[StepState] = frozenset({"failed", "timed-out"})
 
 #: the most notices and log lines in memory; the journal has all of them
 KEPT = 200
-_OUTCOMES: dict[ExitCode, RunOutcome] = {
+_OUTCOMES: dict[ExitCode, events.RunOutcome] = {
     ExitCode.OK: "ok",
     ExitCode.USAGE: "unusable",
     ExitCode.CLUSTER: "unusable",
@@ -46,13 +35,15 @@ _OUTCOMES: dict[ExitCode, RunOutcome] = {
 
 def make_last_event(
     code: ExitCode, error: str | None, remedy: str | None, *, time: float, duration: float = 0.0
-) -> RunFinished:
+) -> events.RunFinished:
     """The last event of a run that has ended without one."""
     outcome = _OUTCOMES.get(code, "failed")
-    return RunFinished(time=time, outcome=outcome, exit_code=int(code), duration=duration, error=error, remedy=remedy)
+    return events.RunFinished(
+        time=time, outcome=outcome, exit_code=int(code), duration=duration, error=error, remedy=remedy
+    )
 
 
-def refused(finished: RunFinished) -> bool:
+def refused(finished: events.RunFinished) -> bool:
     """Whether the run ended before its first step, so that nothing was changed."""
     return finished.code is not None and not finished.steps
 
@@ -98,14 +89,14 @@ class StepView:
     budget: float | None = None
     waiting_for: tuple[str, ...] = ()
     waiting_since: float | None = None
-    applied: ReleaseApplied | None = None
+    applied: events.ReleaseApplied | None = None
     resources: dict[tuple[str, str | None, str], ResourceView] = field(default_factory=dict)
     findings: list[Finding] = field(default_factory=list)
     reason: str | None = None
     kept_by: str | None = None
     remedy: str | None = None
     #: the newest log lines and events; the journal has all of them
-    logs: deque[LogLine] = field(default_factory=lambda: deque(maxlen=KEPT))
+    logs: deque[events.LogLine] = field(default_factory=lambda: deque(maxlen=KEPT))
     history: deque[tuple[float, str]] = field(default_factory=lambda: deque(maxlen=KEPT))
 
     @property
@@ -137,7 +128,7 @@ class StepView:
             return self.duration
         return max(0.0, now - self.started) if self.started is not None else 0.0
 
-    def start(self, event: StepStarted) -> None:
+    def start(self, event: events.StepStarted) -> None:
         """The step starts, or starts again."""
         self.state, self.started, self.finished = "running", event.time, None
         self.attempt, self.budget = event.attempt, event.budget
@@ -145,12 +136,12 @@ class StepView:
         attempt_text = f", attempt {event.attempt}" if event.attempt > 1 else ""
         self.history.append((event.time, f"started{attempt_text}"))
 
-    def wait(self, event: StepWaiting) -> None:
+    def wait(self, event: events.StepWaiting) -> None:
         """Set what the step waits for. The start of the wait stays if nothing has changed."""
         if self.waiting_for != event.waiting_for:
             self.waiting_for, self.waiting_since = event.waiting_for, event.time
 
-    def finish(self, event: StepFinished) -> None:
+    def finish(self, event: events.StepFinished) -> None:
         """Store the outcome."""
         self.kept_by = event.kept_by
         self.state, self.finished, self.duration = event.outcome, event.time, event.duration
@@ -163,20 +154,20 @@ class StepView:
         self.reason, self.remedy, self.waiting_for = None, None, ()
         self.findings.clear()
 
-    def record_release(self, event: ReleaseApplied) -> None:
+    def record_release(self, event: events.ReleaseApplied) -> None:
         """Helm has applied the release."""
         self.applied, self.chart = event, event.chart
         revision = f", revision {event.revision}" if event.revision is not None else ""
         self.history.append((event.time, f"Helm {event.action} {event.chart} {event.chart_version}{revision}"))
 
-    def record_resource(self, event: ResourceChanged) -> None:
+    def record_resource(self, event: events.ResourceChanged) -> None:
         """One of its objects has another state."""
         key = (event.kind, event.namespace, event.name)
         self.resources[key] = ResourceView(*key, state=event.state, message=event.message, since=event.time)
         suffix = f": {event.message}" if event.message else ""
         self.history.append((event.time, f"{event.kind} {event.name} {event.state}{suffix}"))
 
-    def add_finding(self, event: FindingRaised) -> None:
+    def add_finding(self, event: events.FindingRaised) -> None:
         """Add a finding. It replaces an earlier one about the same object."""
         finding = event.finding
         findings = {known.id: known for known in self.findings}
@@ -198,7 +189,7 @@ class DnsView:
     """A domain. `ready` holds the addresses once its names lead to the gateway."""
 
     step: str
-    waiting: DnsWaiting | None = None
+    waiting: events.DnsWaiting | None = None
     since: float = 0.0
     ready: tuple[str, ...] | None = None
 

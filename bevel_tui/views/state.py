@@ -10,36 +10,11 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import (
-    AddressKnown,
-    AnyEvent,
-    BudgetExtended,
-    CheckDone,
-    CheckRetried,
-    DnsReady,
-    DnsWaiting,
-    EndpointSummary,
-    FindingRaised,
-    HandoffMoved,
-    Interrupted,
-    LogLine,
-    Notice,
-    PlannedStep,
-    ReleaseApplied,
-    ResourceChanged,
-    RollbackStarted,
-    RunFinished,
-    RunHeld,
-    RunPaused,
-    RunStarted,
-    StepFinished,
-    StepRequeued,
-    StepStarted,
-    StepWaiting,
-)
+from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.run_parts import BAD, KEPT, ClusterProgress, DnsView, OrganizationView, StepState, StepView
+from bevel_tui.views.run_parts import BAD, DONE, KEPT, ClusterProgress, DnsView, OrganizationView, StepState, StepView
 
 #: seconds by which any step may exceed its estimate before the remaining time counts as unknown
 _PATIENCE = 30.0
@@ -65,19 +40,19 @@ class RunView:
     steps: dict[str, StepView] = field(default_factory=dict)
     critical_path: tuple[str, ...] = ()
     findings: list[tuple[str | None, Finding]] = field(default_factory=list)
-    notices: list[Notice] = field(default_factory=list)
-    logs: list[LogLine] = field(default_factory=list)
-    handoffs: list[HandoffMoved] = field(default_factory=list)
+    notices: list[events.Notice] = field(default_factory=list)
+    logs: list[events.LogLine] = field(default_factory=list)
+    handoffs: list[events.HandoffMoved] = field(default_factory=list)
     interrupted: int = 0
     paused: bool = False
     #: failed steps that wait for the user's retry; all other steps have ended
     held: tuple[str, ...] = ()
     rolling_back: bool = False
-    finished: RunFinished | None = None
+    finished: events.RunFinished | None = None
     #: the number of steps of a cluster with the same label, and the number of steps when it was counted
     _labels: Counter[tuple[str, str]] = field(default_factory=Counter, repr=False)
     _counted: int = 0
-    _retries: dict[tuple[str, ...], CheckRetried] = field(default_factory=dict, repr=False)
+    _retries: dict[tuple[str, ...], events.CheckRetried] = field(default_factory=dict, repr=False)
 
     @classmethod
     def of(cls, events: Iterable[AnyEvent]) -> RunView:
@@ -106,17 +81,17 @@ class RunView:
             return self.finished.duration + (self.started - begin if self.started and begin else 0.0)
         return max(0.0, (self.now if now is None else now) - begin) if begin is not None else 0.0
 
-    def list_missing_domains(self) -> list[DnsWaiting]:
+    def list_missing_domains(self) -> list[events.DnsWaiting]:
         """The domains whose DNS records did not exist when a step last asked, also after the end of the run."""
         domains = (domain for cluster in self.clusters.values() for domain in cluster.domains.values())
         return [domain.waiting for domain in domains if domain.waiting is not None and domain.ready is None]
 
-    def list_awaited_domains(self) -> list[DnsWaiting]:
+    def list_awaited_domains(self) -> list[events.DnsWaiting]:
         """The domains for whose DNS records a step waits now."""
         missing = self.list_missing_domains()
         return [event for event in missing if event.step not in self.steps or self.steps[event.step].state == "running"]
 
-    def is_left_to_user(self, domain: DnsWaiting) -> bool:
+    def is_left_to_user(self, domain: events.DnsWaiting) -> bool:
         """Whether no program creates the records of a domain."""
         return domain.mode == "manual" and domain.cluster not in self.simulated
 
@@ -124,13 +99,13 @@ class RunView:
         """The releases that a removal has left, because other programs manage them."""
         return sum(step.kind == "release" and step.kept_by is not None for step in self.steps.values())
 
-    def list_retries(self) -> list[CheckRetried]:
+    def list_retries(self) -> list[events.CheckRetried]:
         """The newest attempt of each check that has failed and is being repeated."""
         if not any(step.kind == "check" and step.state == "running" for step in self.steps.values()):
             return []
         return [attempt for attempt in self._retries.values() if attempt.result.status == "failed"]
 
-    def list_failing_links(self) -> list[CheckRetried]:
+    def list_failing_links(self) -> list[events.CheckRetried]:
         """Like `list_retries`, without the ledger's checks. These fail in each deployment until the nodes have met."""
         return [attempt for attempt in self.list_retries() if attempt.result.category != "ledger"]
 
@@ -170,20 +145,17 @@ class RunView:
         return tuple(result for cluster in self.clusters.values() for result in cluster.checks.values())
 
     @property
-    def endpoints(self) -> tuple[EndpointSummary, ...]:
+    def endpoints(self) -> tuple[events.EndpointSummary, ...]:
         """The network's endpoints. Known only at the end."""
         return self.finished.endpoints if self.finished else ()
 
     @property
     def open_findings(self) -> tuple[tuple[str | None, Finding], ...]:
         """Findings of steps that have not succeeded since. Errors come before warnings."""
-        still = [
-            (step, finding)
-            for step, finding in self.findings
-            if step is None or self.steps[step].state not in ("ok", "unchanged")
-        ]
+        done = {step.id for step in self.list_steps(*DONE)}
+        still_open = [(step, finding) for step, finding in self.findings if step not in done]
         order = {"error": 0, "warning": 1, "info": 2}
-        return tuple(sorted(still, key=lambda item: order[item[1].severity]))
+        return tuple(sorted(still_open, key=lambda item: order[item[1].severity]))
 
     def pace(self) -> float:
         """The ratio of measured to estimated durations of the finished steps; 1.0 at the start."""
@@ -239,70 +211,70 @@ class RunView:
 
     def _update_run(self, event: AnyEvent) -> None:
         match event:
-            case RunStarted():
+            case events.RunStarted():
                 self._start_run(event)
-            case RunPaused():
+            case events.RunPaused():
                 self.paused = event.paused
-            case RunHeld():
+            case events.RunHeld():
                 self.held = event.steps
-            case RollbackStarted():
+            case events.RollbackStarted():
                 self.rolling_back = True
                 self._plan(event.steps)
-            case Interrupted():
+            case events.Interrupted():
                 self.interrupted = max(self.interrupted, event.stage)
-            case RunFinished():
+            case events.RunFinished():
                 self.finished = event
-            case Notice():
+            case events.Notice():
                 self.notices = [*self.notices[1 - KEPT :], event]
-            case LogLine():
+            case events.LogLine():
                 self.logs = [*self.logs[1 - KEPT :], event]
 
     def _update_cluster(self, event: AnyEvent) -> None:
         match event:
-            case AddressKnown():
+            case events.AddressKnown():
                 self._address(event)
-            case DnsWaiting():
+            case events.DnsWaiting():
                 domain = self._domain(event)
                 domain.waiting, domain.ready = event, None
-            case DnsReady():
+            case events.DnsReady():
                 self._domain(event).ready = event.addresses
-            case CheckDone():
+            case events.CheckDone():
                 self._cluster(event.result.cluster).take(event.result)
                 self._retries.pop(_identify_check(event.result), None)
-            case CheckRetried():
+            case events.CheckRetried():
                 self._retries[_identify_check(event.result)] = event
-            case FindingRaised():
+            case events.FindingRaised():
                 self._finding(event)
 
     def _update_step(self, event: AnyEvent) -> None:
         match event:
-            case StepStarted():
+            case events.StepStarted():
                 self.first_step = event.time if self.first_step is None else self.first_step
                 self._step(event.step, event.kind, event.cluster, event.namespace, event.release).start(event)
-            case StepWaiting():
+            case events.StepWaiting():
                 self._step(event.step, cluster=event.cluster).wait(event)
-            case StepFinished():
+            case events.StepFinished():
                 self._step(event.step, event.kind, event.cluster).finish(event)
-            case ReleaseApplied():
+            case events.ReleaseApplied():
                 self._step(event.step, "release", event.cluster, event.namespace, event.release).record_release(event)
-            case ResourceChanged():
+            case events.ResourceChanged():
                 self._step(event.step, cluster=event.cluster).record_resource(event)
-            case StepRequeued():
+            case events.StepRequeued():
                 self._step(event.step, cluster=event.cluster).requeue()
                 self.findings = [(step, finding) for step, finding in self.findings if step != event.step]
 
     def _annotate_step(self, event: AnyEvent) -> None:
         match event:
-            case HandoffMoved():
+            case events.HandoffMoved():
                 self._handoff(event)
-            case Notice(step=str(step)):
+            case events.Notice(step=str(step)):
                 self._step(step, cluster=event.cluster or "").history.append((event.time, event.text))
-            case LogLine(step=str(step)):
+            case events.LogLine(step=str(step)):
                 self._step(step, cluster=event.cluster or "").logs.append(event)
-            case BudgetExtended(step=str(step)):
+            case events.BudgetExtended(step=str(step)):
                 self._step(step).budget = event.budget
 
-    def _start_run(self, event: RunStarted) -> None:
+    def _start_run(self, event: events.RunStarted) -> None:
         self.command, self.network, self.platform = event.command, event.network, event.platform
         self.plan, self.helm, self.simulated = event.plan, event.helm, event.simulated
         self.started, self.critical_path = event.time, event.critical_path
@@ -312,7 +284,7 @@ class RunView:
         for cluster in self.clusters.values():
             cluster.simulated = cluster.name in event.simulated
 
-    def _plan(self, steps: Iterable[PlannedStep]) -> None:
+    def _plan(self, steps: Iterable[events.PlannedStep]) -> None:
         for planned in steps:
             if planned.id not in self.steps:
                 self._place(StepView(**dict(planned)))
@@ -336,23 +308,23 @@ class RunView:
         organizations = self._cluster(step.cluster).organizations
         organizations.setdefault(step.organization, OrganizationView(step.organization)).steps[step.id] = step
 
-    def _handoff(self, event: HandoffMoved) -> None:
+    def _handoff(self, event: events.HandoffMoved) -> None:
         held_back = f"; held back: {', '.join(event.stripped)}" if event.stripped else ""
         summary = f"{event.bytes} bytes from {event.source} to {event.target}{held_back}"
         self._step(event.step, "handoff", event.cluster).history.append((event.time, summary))
         self.handoffs.append(event)
 
-    def _address(self, event: AddressKnown) -> None:
+    def _address(self, event: events.AddressKnown) -> None:
         summary = f"{event.service} has {', '.join(event.addresses)}"
         self._step(event.step, "address", event.cluster).history.append((event.time, summary))
         cluster = self._cluster(event.cluster)
         cluster.addresses, cluster.service = event.addresses, event.service
 
-    def _domain(self, event: DnsWaiting | DnsReady) -> DnsView:
+    def _domain(self, event: events.DnsWaiting | events.DnsReady) -> DnsView:
         domains = self._cluster(event.cluster).domains
         return domains.setdefault(event.domain, DnsView(event.step, since=event.time))
 
-    def _finding(self, event: FindingRaised) -> None:
+    def _finding(self, event: events.FindingRaised) -> None:
         self._cluster(event.finding.cluster)
         if event.step is not None:
             self._step(event.step, cluster=event.finding.cluster).add_finding(event)

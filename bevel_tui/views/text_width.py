@@ -88,6 +88,11 @@ def wrap_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Lin
     return wrap(canvas, (label, "dim"), (text, kind), hang=len(label)) if text else []
 
 
+def wrap_badge(canvas: Canvas, badge: Span, sentence: str, kind: str = "bold") -> list[Line]:
+    """A sentence that stays right of its badge when it wraps."""
+    return wrap(canvas, badge, (f"  {sentence}", kind), hang=len(badge[0]) + 2)
+
+
 def _break_lines(text: str, width: int, hang: int) -> list[str]:
     """The text as lines. Unlike `textwrap`, this breaks a long host name or URL between its parts."""
     lines = [""]
@@ -113,28 +118,28 @@ def draw_headline(canvas: Canvas, state: str, sentence: str, *, badge: str = "")
     """The answer of a view, after the sign of its state. A wide canvas has the sign in a badge with this word."""
     sign = glyph(state, unicode=canvas.unicode)
     if badge and canvas.width >= _BADGE_FROM:
-        mark = f" {sign} {badge.upper()} "
-        return wrap(canvas, (mark, f"reverse {style(state)}"), (f"  {sentence}", "bold"), hang=len(mark) + 2)
+        return wrap_badge(canvas, (f" {sign} {badge.upper()} ", f"reverse {style(state)}"), sentence)
     emphasis = style(state) if state in ("failed", "warning") else "bold"
     return wrap(canvas, (f"{sign} ", style(state)), (sentence, emphasis))
 
 
 def draw_frame(
-    lines: Sequence[Line], canvas: Canvas, title: Sequence[Span], *, edge: str = "dim", note: str = ""
+    lines: Sequence[Line], canvas: Canvas, title: Sequence[Span], *, edge: str = "dim", note: str = "", foot: Line = ()
 ) -> list[Line]:
-    """Lines that are 4 cells narrower than the canvas, in a frame. `note` stands right of the title."""
+    """Lines that are 4 cells narrower than the canvas, in a frame. `note` stands right of the title, `foot` in the lower edge."""
     corners, rule, bar = ("╭╮╰╯", "─", "│") if canvas.unicode else ("++++", "-", "|")
 
     def draw_border(start: str, label: Line, end: str, right: str = "") -> Line:
         label = ((" ", ""), *Canvas(canvas.width - 6, unicode=canvas.unicode).fit(*label), (" ", "")) if label else ()
-        room = canvas.width - 4 - measure(label)
-        right = f" {right} " if right and len(right) + 4 < room else ""
-        return ((start + rule, edge), *label, (rule * (room - len(right)), edge), (right, "dim"), (rule + end, edge))
+        left, room = ((start + rule, edge), *label), canvas.width - 4 - measure(label)
+        if right and len(right) + 4 < room:
+            return (*left, (rule * (room - len(right) - 2), edge), (f" {right} ", "dim"), (rule + end, edge))
+        return (*left, (rule * room + rule + end, edge))
 
     body = [
         ((f"{bar} ", edge), *line, (" " * (canvas.width - 4 - measure(line)), ""), (f" {bar}", edge)) for line in lines
     ]
-    return [draw_border(corners[0], tuple(title), corners[1], note), *body, draw_border(corners[2], (), corners[3])]
+    return [draw_border(corners[0], tuple(title), corners[1], note), *body, draw_border(corners[2], foot, corners[3])]
 
 
 def measure(spans: Iterable[Span]) -> int:

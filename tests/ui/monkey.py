@@ -20,7 +20,7 @@ from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.deployment.run_problems import list_failed_checks, list_run_problems
-from tests.ui.snapshot import _busy, picture
+from tests.ui.snapshot import _busy, is_too_wide, picture
 
 MOVES = ("up", "down", "down", "tab", "shift+tab", "pageup", "pagedown")
 OTHER_KEYS = ("enter", "enter", "enter", "space", "escape", "left", "right", "home", "end", "backspace", "delete")
@@ -234,7 +234,7 @@ def _list_cut_texts(screen) -> Iterator[str]:
         if isinstance(widget, DataTable) and widget.max_scroll_x > 1:  # the last cell is a margin
             yield f"the table #{widget.id} is cut without an ellipsis"
         if isinstance(widget, Lines):
-            if widget.too_wide:
+            if is_too_wide(widget):
                 yield f"a line of #{widget.id} is cut without an ellipsis"
             text = "".join(part for line in widget._shown for part, _ in line)
             if not text.count(")") <= text.count("(") <= text.count(")") + text.count("…"):

@@ -24,6 +24,8 @@ from rich.console import Console
 from textual.app import App
 from textual.pilot import Pilot
 
+from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views.text_width import measure
 from tests.ui import picture as pictures
 
 #: one size for each layout: the smallest terminal, and one with room for a second column
@@ -73,6 +75,11 @@ def picture(app: App[Any]) -> str:
     """What the terminal shows, as lines without trailing blanks, screens below dialogs included."""
     lines = _printed(app).export_text(styles=False).splitlines()
     return "\n".join(line.rstrip() for line in lines[: app.size.height]) + "\n"
+
+
+def is_too_wide(box: Lines) -> bool:
+    """Whether a line is wider than its widget, which would cut it without an ellipsis."""
+    return any(measure(line) > box.scrollable_content_region.width for line in box._shown)
 
 
 def _printed(app: App[Any]) -> Console:

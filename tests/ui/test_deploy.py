@@ -28,7 +28,7 @@ from bevel_tui.views.state import RunView
 from tests.stories import T0, Story
 from tests.ui.contrast import legible
 from tests.ui.runs import Played, recording, until
-from tests.ui.snapshot import SIZES, picture, running, settle
+from tests.ui.snapshot import SIZES, is_too_wide, picture, running, settle
 
 ORG = "supplychain-bes"
 
@@ -199,7 +199,7 @@ async def test_every_state_at_every_size(state, size, snapshot):
         snapshot(shown.pilot, f"deploy-{state}")
         if size == (120, 40) and state in ("several", "held", "done"):  # together they have every style
             await legible(shown.pilot)
-        assert not any(lines.too_wide for lines in shown.app.screen.query(Lines) if lines.region.area)
+        assert not any(is_too_wide(lines) for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
 # ---------------------------------------------------------------- the keys
@@ -311,7 +311,7 @@ async def test_the_cursor_follows_until_it_is_moved():
 async def test_events_and_logs_remain_after_the_pod_is_deleted(size, snapshot):
     async with Shown(list(recording("besu-haproxy")), size) as shown:
         step = next(s for s in shown.session.view.steps.values() if s.release == "genesis" and s.logs)
-        shown.screen._go_to(step)
+        shown.screen._go_to(f"s/{step.id}")
         await shown.press("2")
         assert "Helm install besu-genesis" in shown.text
         snapshot(shown.pilot, "deploy-events")
@@ -452,7 +452,7 @@ async def test_reachability_at_every_size(state, size, snapshot):
         snapshot(shown.pilot, f"reach-{state}")
         if (state, size) == ("unreachable", (80, 24)):
             await legible(shown.pilot)
-        assert not any(lines.too_wide for lines in shown.app.screen.query(Lines) if lines.region.area)
+        assert not any(is_too_wide(lines) for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
 async def test_keys_lead_from_the_failure_to_each_origin():

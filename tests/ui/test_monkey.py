@@ -158,7 +158,7 @@ async def test_random_input_breaks_no_rule(scene, monkeypatch, tmp_path):
         return ()
 
     monkeypatch.setattr(api, "missing_charts", find_no_charts)
-    monkeypatch.setattr(ledger_screen, "follow_ledger", lambda network, query, **_options: play(network, query))
+    monkeypatch.setattr(ledger_screen, "follow_ledger", play)
     seed, end, reports = FIRST_SEED, time.monotonic() + 60 * MINUTES / len(SCENES), {}
     while seed == FIRST_SEED or time.monotonic() < end:
         (folder := tmp_path / str(seed)).mkdir()

@@ -80,7 +80,7 @@ class Person:
     async def chooses(self, session: Session, step: str) -> None:
         """The cursor goes to a step, as the palette's command does."""
         screen = cast("DeployScreen", self.app.screen)
-        screen._go_to(session.view.steps[step])
+        screen._go_to(f"s/{step}")
         await settle(self.pilot)
         chosen = screen.query_one(RunTree).chosen
         assert chosen is not None and chosen.step is session.view.steps[step]

@@ -13,8 +13,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.deployment.run_panels import draw_needs
-from bevel_tui.views.deployment.run_problems import write_sandbox_update
+from bevel_tui.views.deployment.run_problems import draw_needs, write_sandbox_update
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.next_steps import after

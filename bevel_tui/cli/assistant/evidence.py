@@ -127,9 +127,8 @@ class EvidenceReader:
         obj = await self._get(await self._find_cluster(cluster), kind, namespace, name, api_version)
         # YAML escapes and folds long strings, after which the mask would not recognize a secret in them
         masked = self._make_redaction().tree("", mask_object(obj.json))
-        return self._answer(
-            yaml.safe_dump(masked, sort_keys=False, width=200).splitlines(), contains, skip, is_masked=True
-        )
+        lines = yaml.safe_dump(masked, sort_keys=False, width=200).splitlines()
+        return self._answer(lines, contains, skip, is_masked=True)
 
     async def logs(
         self,
@@ -176,9 +175,8 @@ class EvidenceReader:
                 when, count = event.get("lastTimestamp") or event.get("eventTime"), event.number("count") or 1
                 subject = f"{event.subject.kind} {event.namespace}/{event.subject.name}"
                 lines.append(f"{when} {event.type} {event.reason} x{count} {subject}: {event.message}")
-        return self._answer(
-            sorted(lines, reverse=True), contains, skip, gap=self._describe_gap(place, "Event", namespace)
-        )
+        gap = self._describe_gap(place, "Event", namespace)
+        return self._answer(sorted(lines, reverse=True), contains, skip, gap=gap)
 
     async def changes(self, cluster: ClusterName, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
         """How objects differ from their Helm releases, then who wrote which object last."""
@@ -203,9 +201,8 @@ class EvidenceReader:
         lines = []
         snapshot = await self._read_snapshot()
         checks = [check for check in snapshot.checks if check.id != WORKS]
-        for check in sorted(
-            [*(list_ledger_lines(snapshot) if checks else ()), *checks], key=lambda check: _ORDER[check.status]
-        ):
+        ledger_lines = list_ledger_lines(snapshot) if checks else ()
+        for check in sorted([*ledger_lines, *checks], key=lambda check: _ORDER[check.status]):
             lines.append(f"{check.status} {check.id} {check.cluster} {check.target}: {check.summary}")
             if check.status in ("failed", "warning"):
                 lines += [f"  {line}" for line in (*check.evidence, check.remedy) if line]
@@ -242,10 +239,10 @@ class EvidenceReader:
             remark = f"Not recorded: {gap}." if gap else "There are none."
         elif len(bounded.lines) < len(selected) and not keeps_end:
             remark = f"The answer was cut. Narrow it with contains, or continue with skip={skip + len(bounded.lines)}."
+        elif is_cut and keeps_end:
+            remark = "Earlier lines were left out. Use contains or lines."
         elif is_cut:
-            remark = (
-                "Earlier lines were left out. Use contains or lines." if keeps_end else "Long lines were shortened."
-            )
+            remark = "Long lines were shortened."
         notes = [text for text in (remark, note, "" if self._is_live else _REDUCED) if text]
         return ToolAnswer(untrusted_data=list(bounded.lines), is_cut=is_cut, note=" ".join(notes))
 
@@ -325,10 +322,8 @@ def _name_object(obj: KubeObject) -> str:
 
 def _describe_last_write(obj: KubeObject) -> str:
     """The time and the author of an object's last change, apart from its status."""
-    entries = [
-        entry for entry in obj.meta.parts("managedFields") if entry.flag("time") and not entry.flag("subresource")
-    ]
-    writes = [f"{entry['time']} {entry.get('manager')}" for entry in entries]
+    entries = [entry for entry in obj.meta.parts("managedFields") if not entry.flag("subresource")]
+    writes = [f"{entry['time']} {entry.get('manager')}" for entry in entries if entry.flag("time")]
     return max(writes, default=f"{obj.meta.get('creationTimestamp')} (created)")
 
 

@@ -24,10 +24,7 @@ def to_json(expiry: Expiry, within: float | None) -> str:
     `ends` as a date.
     """
     shown_certificates = expiry.certificates if within is None else expiry.within(within)
-    rows = [
-        {"ends": format_day(certificate.not_after), **dataclasses.asdict(certificate)}
-        for certificate in shown_certificates
-    ]
+    rows = [{"ends": format_day(shown.not_after), **dataclasses.asdict(shown)} for shown in shown_certificates]
     return json.dumps({"version": JSON_VERSION, "missing": expiry.missing, "certificates": rows}, indent=2)
 
 

@@ -37,17 +37,15 @@ class CheckWatcher:
 
     def round(self, results: Sequence[CheckResult], *, simulated: Sequence[str] = ()) -> None:
         """Print the results of a round: all of the first one, later only changes."""
-        current_results = {(r.id, r.cluster, r.target, r.vantage): r for r in results}
-        previous_results, self._known, self._trouble = self._known, current_results, ""
-        if previous_results is None:
+        current = {(r.id, r.cluster, r.target, r.vantage): r for r in results}
+        previous, self._known, self._trouble = self._known, current, ""
+        if previous is None:
             checks.text(self._printer, results, simulated=simulated, wide=self._wide)
             return
-        changed_results = [
-            result for key, result in current_results.items() if _has_changed(previous_results.get(key), result)
-        ]
-        removed_results = [result for key, result in previous_results.items() if key not in current_results]
+        changed_results = [result for key, result in current.items() if _has_changed(previous.get(key), result)]
+        removed_results = [result for key, result in previous.items() if key not in current]
         for result in ordered(changed_results):
-            was = previous_results.get((result.id, result.cluster, result.target, result.vantage))
+            was = previous.get((result.id, result.cluster, result.target, result.vantage))
             self._line(result, f"{word(was.status)} -> {word(result.status)}" if was else f"new, {word(result.status)}")
         for result in ordered(removed_results):
             self._line(result, "removed", is_current=False)

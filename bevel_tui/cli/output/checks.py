@@ -38,10 +38,10 @@ def verdict(results: Iterable[CheckResult]) -> ExitCode:
     return ExitCode.UNREACHABLE if any(result.status == "failed" for result in results) else ExitCode.OK
 
 
-def counts_in_words(results: Iterable[CheckResult], only: Sequence[str] = _ORDER) -> str:
+def counts_in_words(results: Iterable[CheckResult]) -> str:
     """``26 ok, 1 warning, 2 failed``."""
     counts = Counter(result.status for result in results)
-    return ", ".join(f"{counts[state]} {word(state)}" for state in _ORDER if counts[state] and state in only) or "none"
+    return ", ".join(f"{counts[state]} {word(state)}" for state in _ORDER if counts[state]) or "none"
 
 
 def text(
@@ -180,11 +180,8 @@ def _draw_cells(printer: TextStream, states: Sequence[str | None], width: int) -
 
 def ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:
     """Print whether the ledger works; nothing if no node was asked."""
-    ledger_result = ledger(results)
-    if ledger_result is not None:
-        state = choose_ledger_state(ledger_result)
-        sign = printer.sign(state)
-        printer.line(("Ledger", "bold"), "  ", sign, clean(ledger_result.summary), hang=10)
+    if (line := ledger(results)) is not None:
+        printer.line(("Ledger", "bold"), "  ", printer.sign(choose_ledger_state(line)), clean(line.summary), hang=10)
 
 
 def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, object]]:

@@ -62,8 +62,7 @@ def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = Fals
         printer.line(f"{number}. ", sign, f"{name_cause(root)}: {name_places(group)}", (f"  [{root.code}]", "dim"))
     if len(others) > _LISTED:
         printer.line(f"   and {len(others) - _LISTED} more")
-    printer.line("")
-    printer.line((_point_to_more(diagnosis, wide=wide, has_others=bool(others)), "dim"))
+    printer.begin_section((_point_to_more(diagnosis, wide=wide, has_others=bool(others)), "dim"))
 
 
 def _choose_explained(groups: Sequence[list[Finding]]) -> list[list[Finding]]:

@@ -8,14 +8,8 @@ from collections.abc import Iterable, Sequence
 from typing import TextIO
 
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.reachability.dns.record_formats import (
-    FORMS,
-    SINGLE_ZONE_FORMS,
-    Form,
-    describe_replacement,
-    render_changes,
-    render_domain,
-)
+from bevel_tui.reachability.dns import record_formats
+from bevel_tui.reachability.dns.record_formats import Form, describe_replacement, render_changes, render_domain
 from bevel_tui.reachability.dns.record_sets import list_zones
 from bevel_tui.reachability.dns.terraform import PROVIDERS
 from bevel_tui.reachability.dns.zone_changes import move_into_zone
@@ -36,7 +30,7 @@ def print_table(printer: TextStream, states: Sequence[DomainState]) -> None:
         _print_domain(printer, state)
         printer.line("")
     if any(state.records for state in states):
-        forms = ", ".join(form for form in FORMS if form != "table")
+        forms = ", ".join(form for form in record_formats.FORMS if form != "table")
         printer.line(("Other formats with -o: ", "dim"), (forms, "dim"))
 
 
@@ -80,7 +74,7 @@ def select_zone(states: Sequence[DomainState], zone: str) -> list[DomainState]:
 def print_changes(states: Sequence[DomainState], form: Form, provider: str | None) -> None:
     """Print the changes of all domains as one text for files and shells, and remarks on stderr. Raises BevelError(USAGE)."""
     changes = [change for state in states for change in state.changes]
-    if form in SINGLE_ZONE_FORMS and len(zones := list_zones(changes)) > 1:
+    if form in record_formats.SINGLE_ZONE_FORMS and len(zones := list_zones(changes)) > 1:
         message = f"The format {form} supports only one zone, but the records are in {len(zones)} zones."
         raise BevelError(Code.USAGE, message, remedy=_advise_zones(states))
     _write_texts(sys.stdout, _render_texts(states, changes, form, provider))
@@ -105,9 +99,8 @@ def _write_texts(stream: TextIO, texts: Iterable[str]) -> None:
 
 def _advise_zones(states: Sequence[DomainState]) -> str:
     zones = list_zones([change for state in states for change in state.changes])
-    return (
-        f"Run the command once for each zone: {', '.join(f'--zone {zone}' for zone in zones) or 'none is known yet'}."
-    )
+    options = ", ".join(f"--zone {zone}" for zone in zones)
+    return f"Run the command once for each zone: {options or 'none is known yet'}."
 
 
 def _render_annotation(state: DomainState) -> str:

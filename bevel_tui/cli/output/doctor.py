@@ -33,9 +33,7 @@ def _print_rest(printer: TextStream, answers: Sequence[Answer], problems: Sequen
     """The topics without a problem, and the versions that a helper asks for first."""
     named_topics = {answer.topic for answer in problems}
     for status, label in (("ok", "Fine       "), ("skipped", "Unchecked  ")):
-        topics = [
-            *dict.fromkeys(one.topic for one in answers if one.status == status and one.topic not in named_topics)
-        ]
+        topics = dict.fromkeys(one.topic for one in answers if one.status == status and one.topic not in named_topics)
         named_topics.update(topics)
         if topics:
             printer.line((label, "dim"), ", ".join(topics), hang=len(label))

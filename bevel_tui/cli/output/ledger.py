@@ -8,14 +8,8 @@ from dataclasses import asdict
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
-from bevel_tui.views.ledger_explorer import (
-    LedgerView,
-    describe_block,
-    describe_height,
-    describe_result,
-    list_contract_result,
-    list_details,
-)
+from bevel_tui.views import ledger_explorer
+from bevel_tui.views.ledger_explorer import LedgerView, describe_block, describe_height, describe_result
 from bevel_tui.views.state_labels import clean
 from bevel_tui.views.time_formats import time_of_day
 
@@ -85,7 +79,7 @@ def write_problem(printer: TextStream, height: NodeHeight) -> None:
 
 def write_entry(printer: TextStream, entry: LedgerBlock | LedgerTransaction) -> None:
     """Write an opened block or transaction."""
-    for line in list_details(entry):
+    for line in ledger_explorer.list_details(entry):
         printer.line(*line, hang=len(line[0][0]))
 
 
@@ -96,5 +90,5 @@ def to_result_document(result: ContractResult) -> str:
 
 def write_contract_result(printer: TextStream, result: ContractResult) -> None:
     """Write the result of a contract's deployment or transaction."""
-    for line in list_contract_result(result):
+    for line in ledger_explorer.list_contract_result(result):
         printer.line(*line, hang=len(line[0][0]))

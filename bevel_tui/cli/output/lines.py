@@ -13,31 +13,7 @@ from typing import TextIO
 from bevel_tui import api
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.events import (
-    AddressKnown,
-    AnyEvent,
-    BudgetExtended,
-    CheckDone,
-    CheckRetried,
-    DnsReady,
-    DnsWaiting,
-    FindingRaised,
-    HandoffMoved,
-    Interrupted,
-    LogLine,
-    Notice,
-    ReleaseApplied,
-    ResourceChanged,
-    RollbackStarted,
-    RunFinished,
-    RunHeld,
-    RunPaused,
-    RunStarted,
-    StepFinished,
-    StepRequeued,
-    StepStarted,
-    StepWaiting,
-)
+from bevel_tui.records import events
 from bevel_tui.views.checks import about
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Span, few, plural, style, word
@@ -50,6 +26,7 @@ HEARTBEAT = 60.0
 
 #: steps of these kinds are quick: only their end is printed
 _QUIET = frozenset({"namespace", "secret", "keys", "handoff", "check"})
+_RUN = ("run", "bold")
 
 
 class LineRenderer(Renderer):
@@ -67,31 +44,31 @@ class LineRenderer(Renderer):
         self._printed_records: dict[tuple[str, str], object] = {}
         self._printed_servers: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
         self._printers: dict[type, Callable[..., None]] = {
-            RunStarted: self._run_started,
-            StepStarted: self._step_started,
-            StepWaiting: lambda event: self._waiting(event.time),
-            StepFinished: self._step_finished,
-            ReleaseApplied: self._applied,
-            ResourceChanged: self._resource,
-            HandoffMoved: self._handoff,
-            AddressKnown: self._address,
-            DnsWaiting: self._dns_waiting,
-            DnsReady: self._dns_ready,
-            CheckDone: self._check,
-            CheckRetried: self._retry,
-            FindingRaised: self._finding,
-            LogLine: self._log,
-            Notice: self._notice,
-            Interrupted: self._interrupted,
-            RunPaused: lambda event: self._person(event.time, "paused" if event.paused else "resumed"),
-            RunHeld: self._held,
-            StepRequeued: self._requeued,
-            BudgetExtended: self._extended,
-            RollbackStarted: self._rollback,
-            RunFinished: self._finished,
+            events.RunStarted: self._run_started,
+            events.StepStarted: self._step_started,
+            events.StepWaiting: lambda event: self._waiting(event.time),
+            events.StepFinished: self._step_finished,
+            events.ReleaseApplied: self._applied,
+            events.ResourceChanged: self._resource,
+            events.HandoffMoved: self._handoff,
+            events.AddressKnown: self._address,
+            events.DnsWaiting: self._dns_waiting,
+            events.DnsReady: self._dns_ready,
+            events.CheckDone: self._check,
+            events.CheckRetried: self._retry,
+            events.FindingRaised: self._finding,
+            events.LogLine: self._log,
+            events.Notice: lambda event: self._report(event, self._state(event.level), event.text),
+            events.Interrupted: self._interrupted,
+            events.RunPaused: lambda event: self._report(event, _RUN, "paused" if event.paused else "resumed"),
+            events.RunHeld: self._held,
+            events.StepRequeued: self._requeued,
+            events.BudgetExtended: self._extended,
+            events.RollbackStarted: self._rollback,
+            events.RunFinished: self._finished,
         }
 
-    def handle(self, event: AnyEvent) -> None:
+    def handle(self, event: events.AnyEvent) -> None:
         """Print the event, if it matters."""
         self.view.apply(event)
         self._printers[type(event)](event)
@@ -115,6 +92,10 @@ class LineRenderer(Renderer):
         start = (time_of_day(time, self._zone), "dim"), f"  {cluster:<{self._width}}  "
         self._printer.line(*start, (f"{label[0]:<9}", label[1]), f" {text}", hang=self._width + 22)
 
+    def _report(self, event: events.AnyEvent, label: Span, text: str) -> None:
+        """Print a line with the time of an event, and with its cluster if it has one."""
+        self._line(event.time, getattr(event, "cluster", None) or "", label, text)
+
     def _more(self, text: str, kind: str = "") -> None:
         """Print another line about the same fact."""
         self._printer.line(" " * (22 + self._width), (text, kind), hang=self._width + 22)
@@ -129,14 +110,14 @@ class LineRenderer(Renderer):
 
     # ------------------------------------------------------------ facts
 
-    def _run_started(self, event: RunStarted) -> None:
+    def _run_started(self, event: events.RunStarted) -> None:
         self._width = max((len(name) for name in event.clusters), default=0)
         description = f"{event.command} of network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
-        self._line(event.time, "", ("run", "bold"), f"{description}; {plural(len(event.steps), 'step')}")
+        self._report(event, _RUN, f"{description}; {plural(len(event.steps), 'step')}")
         if event.simulated:
-            self._line(event.time, "", ("simulated", "yellow"), f"{', '.join(event.simulated)}: no container runs")
+            self._report(event, ("simulated", "yellow"), f"{', '.join(event.simulated)}: no container runs")
 
-    def _step_started(self, event: StepStarted) -> None:
+    def _step_started(self, event: events.StepStarted) -> None:
         if event.kind in _QUIET and event.attempt == 1:
             return
         step, text = self.view.steps[event.step], self._label(event.step)
@@ -146,7 +127,7 @@ class LineRenderer(Renderer):
         if event.attempt > 1:
             text += f", attempt {event.attempt}"
         verb = "remove" if self.view.command == "destroy" else "start"
-        self._line(event.time, event.cluster, (verb, ""), text)
+        self._report(event, (verb, ""), text)
 
     def _waiting(self, now: float) -> None:
         for step in self.view.list_steps("running"):
@@ -156,47 +137,45 @@ class LineRenderer(Renderer):
                 text = f"{self.view.name(step)} waits for: {few(step.waiting_for)}"
                 self._line(now, step.cluster, ("waiting", style("waiting")), text)
 
-    def _step_finished(self, event: StepFinished) -> None:
+    def _step_finished(self, event: events.StepFinished) -> None:
         step = self.view.steps[event.step]
         if event.outcome in ("ok", "unchanged"):
             took = "" if event.outcome == "unchanged" else f" in {duration(event.duration)}"
-            self._line(event.time, event.cluster, self._state(event.outcome), f"{self.view.name(step)}{took}")
+            self._report(event, self._state(event.outcome), f"{self.view.name(step)}{took}")
             return
         reason = f": {event.reason}" if event.reason else ""
         after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
-        self._line(event.time, event.cluster, self._state(event.outcome), f"{self.view.name(step)}{after}{reason}")
+        self._report(event, self._state(event.outcome), f"{self.view.name(step)}{after}{reason}")
         if event.remedy and event.remedy not in (finding.remedy for finding in step.findings):
             self._more(f"remedy: {event.remedy}")
 
-    def _applied(self, event: ReleaseApplied) -> None:
+    def _applied(self, event: events.ReleaseApplied) -> None:
         source = {"own": "bevel-tui's own charts"}.get(event.chart_source, event.chart_source)
         source = "a placeholder chart" if event.stand_in else source
         revision = f", revision {event.revision}" if event.revision is not None else ""
         whence = f" from {source}" if source else ""  # a removal has no chart source
         text = f"{event.action} {event.release}: {event.chart} {event.chart_version}{whence}{revision}"
-        self._line(event.time, event.cluster, ("helm", ""), text)
+        self._report(event, ("helm", ""), text)
 
-    def _resource(self, event: ResourceChanged) -> None:
+    def _resource(self, event: events.ResourceChanged) -> None:
         if event.state == "failed":
             namespace_prefix = f"{event.namespace}/" if event.namespace else ""
             text = f"{event.kind} {namespace_prefix}{event.name}: {event.message or 'failed'}"
-            self._line(event.time, event.cluster, self._state("failed"), text)
+            self._report(event, self._state("failed"), text)
 
-    def _handoff(self, event: HandoffMoved) -> None:
+    def _handoff(self, event: events.HandoffMoved) -> None:
         withheld = f"; held back: {', '.join(event.stripped)}" if event.stripped else ""
         text = f"{event.source} to {event.target} ({event.bytes} bytes){withheld}"
-        self._line(event.time, event.cluster, ("handoff", ""), text)
+        self._report(event, ("handoff", ""), text)
 
-    def _address(self, event: AddressKnown) -> None:
-        self._line(event.time, event.cluster, ("address", ""), f"{event.service} has {' '.join(event.addresses)}")
+    def _address(self, event: events.AddressKnown) -> None:
+        self._report(event, ("address", ""), f"{event.service} has {' '.join(event.addresses)}")
 
-    def _dns_waiting(self, event: DnsWaiting) -> None:
+    def _dns_waiting(self, event: events.DnsWaiting) -> None:
         key = (event.cluster, event.domain)
         if self._printed_records.get(key) != event.records:
             self._printed_records[key] = event.records
-            self._line(
-                event.time, event.cluster, ("dns", "yellow"), _who_creates(event, event.cluster in self.view.simulated)
-            )
+            self._report(event, ("dns", "yellow"), _who_creates(event, event.cluster in self.view.simulated))
             for line in api.dns_recipe(event, "table").splitlines():
                 self._more(f"  {line}", "bold")
             if self.view.is_left_to_user(event):
@@ -208,14 +187,12 @@ class LineRenderer(Renderer):
             for server, answer in event.servers.items():
                 self._more(f"{server} answers: {answer}")
 
-    def _dns_ready(self, event: DnsReady) -> None:
-        self._line(
-            event.time, event.cluster, ("dns", "green"), f"{event.domain} resolves to {' '.join(event.addresses)}"
-        )
+    def _dns_ready(self, event: events.DnsReady) -> None:
+        self._report(event, ("dns", "green"), f"{event.domain} resolves to {' '.join(event.addresses)}")
         for resolver, answer in event.behind.items():
             self._more(f"but {resolver} answers: {answer}")
 
-    def _check(self, event: CheckDone) -> None:
+    def _check(self, event: events.CheckDone) -> None:
         result = event.result
         if result.status == "warning":  # the summary has the remedy and the other targets
             if (result.cluster, result.id, result.code) not in self._printed_warnings:
@@ -230,7 +207,7 @@ class LineRenderer(Renderer):
         elif result.id == "protocol" and result.status == "ok":
             self._line(event.time, result.cluster, self._state("ok"), about(result))
 
-    def _retry(self, event: CheckRetried) -> None:
+    def _retry(self, event: events.CheckRetried) -> None:
         result = event.result
         key = (result.cluster, f"retry {result.id}", result.code)
         if key not in self._printed_warnings and event in self.view.list_failing_links():
@@ -238,11 +215,11 @@ class LineRenderer(Renderer):
             text = f"check {result.id}, for another {duration(event.seconds_left)}: {about(result)}"
             self._line(event.time, result.cluster, ("retrying", style("warning")), text)
 
-    def _requeued(self, event: StepRequeued) -> None:
+    def _requeued(self, event: events.StepRequeued) -> None:
         """Forget earlier problems of a step that is retried, so that they are printed again."""
         self._printed_findings = {key for key in self._printed_findings if key[0] != event.step}
 
-    def _finding(self, event: FindingRaised) -> None:
+    def _finding(self, event: events.FindingRaised) -> None:
         finding = event.finding
         finding_key = (event.step, finding.severity, finding.cause)
         if finding_key in self._printed_findings:
@@ -257,45 +234,38 @@ class LineRenderer(Renderer):
         for fact in finding.evidence:
             self._more(f"detail: {fact}", "dim")
 
-    def _person(self, time: float, text: str) -> None:
-        self._line(time, "", ("run", "bold"), text)
+    def _extended(self, event: events.BudgetExtended) -> None:
+        self._report(event, _RUN, f"{duration(event.seconds)} more time for {self._label(event.step) or 'the run'}")
 
-    def _extended(self, event: BudgetExtended) -> None:
-        self._person(event.time, f"{duration(event.seconds)} more time for {self._label(event.step) or 'the run'}")
-
-    def _rollback(self, event: RollbackStarted) -> None:
+    def _rollback(self, event: events.RollbackStarted) -> None:
         text = f"removing what this run created: {plural(len(event.steps), 'step')}"
-        self._line(event.time, "", ("rollback", style("warning")), text)
+        self._report(event, ("rollback", style("warning")), text)
 
-    def _held(self, event: RunHeld) -> None:
+    def _held(self, event: events.RunHeld) -> None:
         if names := few([self._label(name) for name in event.steps]):
             text = f"all other steps have finished; retry these steps, or end the run: {names}"
-            self._line(event.time, "", ("held", style("warning")), text)
+            self._report(event, ("held", style("warning")), text)
 
-    def _log(self, event: LogLine) -> None:
-        if event.about == "output":
-            return
-        self._line(event.time, event.cluster or "", ("log", "dim"), f"{event.source}: {event.text}")
+    def _log(self, event: events.LogLine) -> None:
+        if event.about != "output":
+            self._report(event, ("log", "dim"), f"{event.source}: {event.text}")
 
-    def _notice(self, event: Notice) -> None:
-        self._line(event.time, event.cluster or "", self._state(event.level), event.text)
-
-    def _interrupted(self, event: Interrupted) -> None:
+    def _interrupted(self, event: events.Interrupted) -> None:
         text = (
             "finishing the running steps; press Ctrl+C again to stop immediately"
             if event.stage == 1
             else "stopping immediately; the next run completes the unfinished steps"
         )
-        self._line(event.time, "", self._state("cancelled"), text)
+        self._report(event, self._state("cancelled"), text)
 
-    def _finished(self, event: RunFinished) -> None:
+    def _finished(self, event: events.RunFinished) -> None:
         state = "ok" if event.exit_code == 0 else "failed"
         counts = ", ".join(f"{count} {word(name)}" for name, count in event.steps.items() if count)
         steps = f" ({counts})" if counts else ""
-        self._line(event.time, "", ("finished", style(state)), f"{event.outcome} in {duration(event.duration)}{steps}")
+        self._report(event, ("finished", style(state)), f"{event.outcome} in {duration(event.duration)}{steps}")
 
 
-def _who_creates(event: DnsWaiting, simulated: bool) -> str:
+def _who_creates(event: events.DnsWaiting, simulated: bool) -> str:
     purpose = f"so that {event.domain} resolves to its gateway:"
     if event.mode == "external-dns":
         return f"external-dns creates these records {purpose}"

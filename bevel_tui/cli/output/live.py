@@ -17,7 +17,7 @@ from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import AnyEvent, RunFinished
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.deployment.run_panels import draw_needs
+from bevel_tui.views.deployment.run_problems import draw_needs
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.state import RunView

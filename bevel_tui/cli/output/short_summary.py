@@ -53,9 +53,8 @@ class _Section:
 def is_short(view: RunView) -> bool:
     """Whether the run leaves the user nothing to repair, so that the short form says enough."""
     finished = view.finished
-    return (
-        view.command == "deploy" and finished is not None and not finished.exit_code and not view.list_missing_domains()
-    )
+    has_succeeded = finished is not None and not finished.exit_code
+    return view.command == "deploy" and has_succeeded and not view.list_missing_domains()
 
 
 def write(

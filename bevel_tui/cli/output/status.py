@@ -102,8 +102,8 @@ def _print_clusters(printer: TextStream, overview: Overview) -> None:
     rows = [row for cluster in overview.clusters for row in cluster.organizations]
     width = max((len(_organization_name(row)) for row in rows), default=0)
     for cluster in overview.clusters:
-        printer.line("")
-        printer.line((cluster.cluster, "bold"), "  ", printer.label(cluster.state), f"  {_cluster_facts(cluster)}")
+        state = printer.label(cluster.state)
+        printer.begin_section((cluster.cluster, "bold"), "  ", state, f"  {_cluster_facts(cluster)}")
         for row in cluster.organizations:
             cells = f"{_share_text(row.pods, 'pods')}  {_share_text(row.releases, 'releases')}"
             line = f"  {cells}  {row.ledger_text}".rstrip()

@@ -32,19 +32,16 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
     finished = view.finished
     if finished is None:
         return
-    if is_short:
-        printer.line(*describe_verdict(printer, view, finished))
-        _print_failures(printer, view, finished)
-        _print_missing_records(printer, view)
-        if any(check.status == "failed" for check in view.checks):
-            printer.line("")
-            checks.print_reachability(printer, view.checks)
-        _print_next_steps(printer, next_steps)
-        return
-    _print_headline(printer, view, finished)
+    printer.line(*describe_verdict(printer, view, finished))
+    (_print_failures if is_short else _print_everything)(printer, view, finished)
+    _print_next_steps(printer, next_steps)
+
+
+def _print_everything(printer: TextStream, view: RunView, finished: RunFinished) -> None:
+    _print_simulation(printer, view)
     _print_failed_steps(printer, view, finished)
     _print_missing_records(printer, view)
-    _print_endpoints(printer, finished, simulated=bool(view.simulated))
+    _print_endpoints(printer, view, finished)
     if view.checks:
         printer.line("")
         ledger_line(printer, view.checks)
@@ -55,7 +52,6 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
             printer.line("")
             checks.print_matrix(printer, view.checks)
     _print_times(printer, view, finished)
-    _print_next_steps(printer, next_steps)
 
 
 def closing(
@@ -73,17 +69,15 @@ def _print_missing_records(printer: TextStream, view: RunView) -> None:
     """Repeat the DNS records that somebody has to create. The messages about them have scrolled away by now."""
     for event in view.list_missing_domains():
         if event.mode == "manual":
-            printer.line("")
             note = " (the sandbox creates them, except with the fault record-missing)" if view.simulated else ""
-            printer.line(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
+            printer.begin_section(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
             for record in event.records:
                 printer.line(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")
 
 
 def _print_next_steps(printer: TextStream, next_steps: Sequence[str]) -> None:
     if next_steps:
-        printer.line("")
-        printer.line(("Next", "bold"))
+        printer.begin_section(("Next", "bold"))
         for step in next_steps:
             printer.line(f"  {step}")
 
@@ -94,8 +88,7 @@ def describe_verdict(printer: TextStream, view: RunView, finished: RunFinished) 
     return printer.sign(state), (sentence, "bold")
 
 
-def _print_headline(printer: TextStream, view: RunView, finished: RunFinished) -> None:
-    printer.line(*describe_verdict(printer, view, finished))
+def _print_simulation(printer: TextStream, view: RunView) -> None:
     if view.simulated:
         printer.line(f"  simulated clusters: {', '.join(view.simulated)}; no containers were started")
     placeholders = [s.label for s in view.steps.values() if s.applied is not None and s.applied.stand_in]
@@ -109,8 +102,11 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
         printer.line("")
         printer.problem(problem)
     if view.steps and finished.outcome not in ("ok", "unreachable"):
+        printer.begin_section(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
+    _print_missing_records(printer, view)
+    if any(check.status == "failed" for check in view.checks):
         printer.line("")
-        printer.line(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
+        checks.print_reachability(printer, view.checks)
 
 
 def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinished) -> None:
@@ -118,17 +114,15 @@ def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinishe
     # the error of a refusal has the details, such as the output of a build
     failed = [] if refused(finished) else view.list_steps(*BAD)
     for step in failed:
-        printer.line("")
         name, outcome = f"{step.cluster}/{view.name(step)}", f"  {word(step.state)} after {duration(step.duration)}"
-        printer.line(printer.sign(step.state), (name, "bold"), outcome)
+        printer.begin_section(printer.sign(step.state), (name, "bold"), outcome)
         for problem in list_step_problems(step):
             _print_cause(printer, problem)
     if finished.error and not failed and finished.outcome != "interrupted":  # the user knows the cause
         printer.line("")
         _print_cause(printer, from_run(finished))
     if finished.exit_code and (unfinished := view.list_steps("skipped", "cancelled")):
-        printer.line("")
-        printer.line(f"  not started or not finished: {plural(len(unfinished), 'step')}")
+        printer.begin_section(f"  not started or not finished: {plural(len(unfinished), 'step')}")
 
 
 def _print_cause(printer: TextStream, problem: Problem) -> None:
@@ -138,11 +132,11 @@ def _print_cause(printer: TextStream, problem: Problem) -> None:
         printer.line((f"  detail: {fact}", "dim"), hang=10)
 
 
-def _print_endpoints(printer: TextStream, finished: RunFinished, *, simulated: bool) -> None:
+def _print_endpoints(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     if not finished.endpoints or finished.outcome not in ("ok", "unreachable"):
         return  # the addresses of a failed deployment are not useful
-    printer.line("")
-    printer.line(("Endpoints", "bold"), "  (simulated: your DNS does not know these names)" if simulated else "")
+    note = "  (simulated: your DNS does not know these names)" if view.simulated else ""
+    printer.begin_section(("Endpoints", "bold"), note)
     # groups keep the rows short enough for 80 columns
     for owner in dict.fromkeys((e.cluster, e.organization) for e in finished.endpoints):
         _print_group(printer, [e for e in finished.endpoints if (e.cluster, e.organization) == owner])
@@ -162,10 +156,8 @@ def _print_group(printer: TextStream, endpoints: Sequence[EndpointSummary]) -> N
 def _print_times(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     if not view.steps or not finished.duration:
         return
-    printer.line("")
-    path = finished.critical_path
-    over = f" (critical path: {duration(path)})" if path else ""
-    printer.line(("Time", "bold"), f"    {duration(view.elapsed())}{over}")
+    over = f" (critical path: {duration(finished.critical_path)})" if finished.critical_path else ""
+    printer.begin_section(("Time", "bold"), f"    {duration(view.elapsed())}{over}")
     slowest = sorted(view.list_steps("ok"), key=lambda s: -s.duration)[:3]
     if slowest and slowest[0].duration >= 1:
         for number, step in enumerate(slowest):

@@ -13,6 +13,7 @@ import re
 import shutil
 import sys
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, ClassVar, TextIO
 
@@ -86,6 +87,11 @@ class TextStream:
         for piece in wrap(Canvas(self.width - 1), *spans, hang=indent):
             self.raw("".join(self._span(span) for span in piece))
 
+    def begin_section(self, *spans: Span | str) -> None:
+        """Write a line after an empty one."""
+        self.line("")
+        self.line(*spans)
+
     def sign(self, state: str) -> Span:
         """The sign of a state in its style, with a space after it."""
         return draw_sign(state, unicode=self.unicode)
@@ -119,11 +125,9 @@ class TextStream:
         try:
             self.stream.write(f"{text}\n")
             self.stream.flush()
-        except BrokenPipeError:
+        except OSError as error:  # ENOSPC: the disk is full; EIO: the terminal is gone
             self._give_up()
-        except OSError as error:  # eNOSPC: the disk is full; EIO: the terminal is gone
-            self._give_up()
-            if self.stream is not sys.stderr and sys.stderr is not None:
+            if not isinstance(error, BrokenPipeError) and self.stream is not sys.stderr and sys.stderr is not None:
                 TextStream(sys.stderr).line(f"warning: the rest of the output cannot be written: {error.strerror}")
 
     def _span(self, span: Span | str) -> str:
@@ -140,10 +144,8 @@ class TextStream:
 
     def _give_up(self) -> None:
         self.closed = True
-        try:
+        with suppress(OSError, ValueError):
             # otherwise the interpreter prints an error about the broken pipe when it exits
             null = os.open(os.devnull, os.O_WRONLY)
             os.dup2(null, self.stream.fileno())
             os.close(null)
-        except (OSError, ValueError):
-            pass

@@ -10,14 +10,14 @@ import copy
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
-from typing import Any
+from typing import Any, Literal
 
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, AWS_TARGETS, OWN_SOURCE, has_aws_scheme
 from bevel_tui.network.save import to_tree
 from bevel_tui.network.wizard import proposals
-from bevel_tui.network.wizard.fields import field
+from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.proposals import proposal, role_field
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.pods import merge_trees
@@ -150,6 +150,16 @@ class Draft:
             return self._switches.get(tuple(map(str, path[1:]))) or self._propose_switch(str(path[1]))
         answer = self.find_answer(path)
         return proposal(self, path) if answer is None else answer
+
+    def show(self, asked: Field) -> str:
+        """The answer, else the proposal, else the default of the model, as text."""
+        value = self.get(asked.path)
+        return asked.show(asked.default if value is None else value)
+
+    def list_names(self, key: Literal["clusters", "organizations"]) -> list[str]:
+        """The chosen or proposed name of each entry."""
+        count = len(self.clusters if key == "clusters" else self.organizations)
+        return [str(self.get((key, index, "name"))) for index in range(count)]
 
     def _propose_switch(self, name: str) -> str:
         """Without a token, everybody who reaches the gateway of a real cluster can send transactions."""
@@ -399,9 +409,8 @@ class Draft:
                 entry.pop(other_key, None)
         proposed = proposals.roles(self.platform, index, len(self.organizations))
         entry[roles_key] = {**proposed, **entry.get(roles_key, {})}
-        if all(
-            field(("organizations", index, roles_key, key)).default == value for key, value in entry[roles_key].items()
-        ):
+        root = ("organizations", index, roles_key)
+        if all(field((*root, key)).default == value for key, value in entry[roles_key].items()):
             del entry[roles_key]  # these are the model's defaults
         return _without_empty(entry, keep=(roles_key,))
 
@@ -424,10 +433,8 @@ class Draft:
     def _charts(self, entry: dict[str, Any]) -> dict[str, object]:
         chart_sources: dict[str, object] = {}
         for switch, key in _CHART_SOURCES.items():
-            chosen = self.get((SWITCH, switch))
-            source = dict(entry.get(key) or {})
-            if chosen != "default":
-                chart_sources[key] = {k: v for k, v in source.items() if k in (chosen, "digests")}
+            if (chosen := self.get((SWITCH, switch))) != "default":
+                chart_sources[key] = {k: v for k, v in entry.get(key, {}).items() if k in (chosen, "digests")}
         return chart_sources
 
     def judge(self) -> Judgement:

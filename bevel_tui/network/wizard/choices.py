@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import cache
-from typing import NamedTuple, cast, get_args
+from typing import NamedTuple, get_args
 
 from bevel_tui.records.gateways import facts
 
@@ -76,10 +76,7 @@ def refusals_by_gateway(platform: str, clusters: int) -> Mapping[str, str | None
     """For each gateway: the reason why it cannot serve this platform on this number of clusters, or None."""
     from bevel_tui.network.model import GatewayName
 
-    return {
-        name: _reason_to_refuse(platform, name, max(clusters, 1))
-        for name in cast("tuple[str, ...]", get_args(GatewayName))
-    }
+    return {name: _reason_to_refuse(platform, name, max(clusters, 1)) for name in get_args(GatewayName)}
 
 
 def _reason_to_refuse(platform: str, gateway: str, clusters: int) -> str | None:

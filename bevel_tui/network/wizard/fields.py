@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from functools import cache
-from typing import Any, Literal
+from typing import Literal
 
 from bevel_tui.network import schema
 from bevel_tui.network.wizard.labels import Label, find_label, find_question
@@ -99,12 +99,11 @@ class Field:
         if isinstance(value, list | tuple):
             return ", ".join(str(item) for item in value)
         if isinstance(value, dict):
-            if self.kind == "secret":
-                return ", ".join(f"{key}:{item}" for key, item in value.items())
-            return ", ".join(f"{key}={item}" for key, item in value.items())
+            sign = ":" if self.kind == "secret" else "="
+            return ", ".join(f"{key}{sign}{item}" for key, item in value.items())
         return str(value)
 
-    def read(self, text: str) -> Any:
+    def read(self, text: str) -> object:
         """The value of a typed text; None for an empty one. Text that does not fit the kind stays text, and the models
         report it.
         """
@@ -182,12 +181,8 @@ def _choose_label(path: YamlPath, platform: str) -> str:
 
 def _field_kind(nodes: list[JsonView]) -> tuple[Kind, tuple[str, ...]]:
     node = nodes[0]
-    choices = tuple(
-        str(choice)
-        for n in nodes
-        for choice in n.get("enum", [n["const"]] if "const" in n else [])
-        if choice is not None
-    )
+    values = (value for each in nodes for value in each.get("enum", [each.get("const")]))
+    choices = tuple(str(value) for value in values if value is not None)
     if choices and "pattern" not in node:  # a domain can also be ``auto``
         return "choice", choices
     if set(node.part("properties")) == {"env", "file"}:

@@ -39,50 +39,33 @@ PROVIDERS: Mapping[str, str] = {
 _ON_LAPTOPS = ("kind", "minikube", "k3s")
 
 #: names for simulated clusters, which have numbers
-_SIMULATED_CLUSTERS = ("east", "west", "north", "south")
+_SIMULATED_CLUSTERS = {1: "east", 2: "west", 3: "north", 4: "south"}
 
 
 class Answers(Protocol):
-    """The answers that proposals depend on."""
+    """The part of `answers.Draft` that proposals depend on."""
 
     is_new: bool
 
     @property
-    def platform(self) -> str:
-        """The chosen or proposed platform."""
-
+    def platform(self) -> str: ...
     @property
-    def gateway(self) -> str:
-        """The chosen or proposed gateway."""
-
+    def gateway(self) -> str: ...
     @property
-    def clusters(self) -> Sequence[Mapping[str, object]]:
-        """The answers for each cluster."""
-
+    def clusters(self) -> Sequence[Mapping[str, object]]: ...
     @property
-    def organizations(self) -> Sequence[Mapping[str, object]]:
-        """The answers for each organization."""
-
-    def get(self, path: YamlPath) -> Any:
-        """The answer at a path, else the proposal, else None."""
-
-    def find_answer(self, path: YamlPath) -> Any:
-        """The user's answer at a path, else None."""
-
-    def facts(self, index: int) -> SurveyRow | None:
-        """The known facts of the cluster at a position."""
+    def organizations(self) -> Sequence[Mapping[str, object]]: ...
+    def get(self, path: YamlPath) -> Any: ...
+    def find_answer(self, path: YamlPath) -> Any: ...
+    def facts(self, index: int) -> SurveyRow | None: ...
 
 
 def organization_name(platform: str, index: int, taken: Iterable[str] = ()) -> str:
     """A free name for the organization at a position."""
     usual_names = tuple(registry.platform(platform).proposed_organizations) or _OTHERS
     used = set(taken)
-    for name in (
-        *usual_names[index:],
-        *usual_names[:index],
-        *_OTHERS,
-        *(f"member{n}" for n in range(index + 1, index + 200)),
-    ):
+    numbered = (f"member{n}" for n in range(index + 1, index + 200))
+    for name in (*usual_names[index:], *usual_names[:index], *_OTHERS, *numbered):
         if name not in used:
             return name
     return f"member{index}"
@@ -96,12 +79,8 @@ def organization_count(clusters: int) -> int:
 def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
     """A short cluster name, made from the last part of an EKS ARN or of a GKE, kind or sandbox context."""
     text = context.rpartition("/")[2].lower()
-    simulated = re.fullmatch(r"sandbox-(\d+)", text)
-    if simulated is not None:
-        position = int(simulated[1]) - 1
-        text = (
-            _SIMULATED_CLUSTERS[position] if position in range(len(_SIMULATED_CLUSTERS)) else f"cluster-{simulated[1]}"
-        )
+    if simulated := re.fullmatch(r"sandbox-(\d+)", text):
+        text = _SIMULATED_CLUSTERS.get(int(simulated[1]), f"cluster-{simulated[1]}")
     if text.startswith("gke_"):
         text = text.rpartition("_")[2]
     for prefix in ("kind-", "k3d-", "admin@", "kubernetes-admin@", "bevel-", "sandbox-", "local-"):
@@ -109,14 +88,15 @@ def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
     return free_name(simplify_name(text) or "cluster", taken)
 
 
-def domain(name: str, *, simulated: bool, others: Sequence[tuple[str, str]], number: int = 1) -> str | None:
-    """A domain like those of the other clusters (`others`: name and domain); None if there are none. On simulated
-    clusters, each network (`number`) has its own domains, because nodes of two networks may have the same names."""
-    if simulated:
+def _propose_domain(draft: Answers, index: int) -> str | None:
+    """A domain like those of the other clusters; None if there are none. On simulated and local clusters, each network has
+    its own domains, because nodes of two networks may have the same names."""
+    name, row, number = draft.get(("clusters", index, "name")), draft.facts(index), _network_number(draft)
+    if row and (row.simulated or row.is_planned):
         return f"{name}{number if number > 1 else ''}.example.test"
-    for other_name, other_domain in others:
-        first, _, parent_domain = other_domain.partition(".")
-        if first == other_name and "." in parent_domain:
+    for other, cluster in enumerate(draft.clusters):
+        first, _, parent_domain = str(cluster.get("domain", "")).partition(".")
+        if "." in parent_domain and first == draft.get(("clusters", other, "name")):
             return f"{name}.{parent_domain}"
     return None
 
@@ -130,11 +110,12 @@ def propose_gateway(draft: Answers) -> str:
     return record.gateway if has_manager else record.list_gateways()[0]
 
 
-def p2p_ports(platform: str, gateway: str, number: int = 1) -> str | None:
+def _propose_p2p_ports(draft: Answers) -> str | None:
     """Node ports for nodes that are reached by address without a gateway, and ports of their own for each further
-    network (`number`); None keeps the model's default."""
-    by_node_port = registry.platform(platform).nodes_by_address and gateway == "none"
-    if not by_node_port and (number == 1 or gateway == "none"):
+    network. None keeps the model's default."""
+    has_gateway, number = draft.gateway != "none", _network_number(draft)
+    by_node_port = registry.platform(draft.platform).nodes_by_address and not has_gateway
+    if not by_node_port and (number == 1 or not has_gateway):
         return None
     first = (30010 if by_node_port else 15010) + 100 * (number - 1) % 2000
     return f"{first}-{first + 40}"
@@ -174,7 +155,7 @@ def _propose_for_network(draft: Answers, path: YamlPath) -> object:
         case ("gateway", "type"):
             return draft.gateway
         case ("gateway", "p2p_ports"):
-            return p2p_ports(draft.platform, draft.gateway, _network_number(draft))
+            return _propose_p2p_ports(draft)
         case ("dns", "mode") if _has_external_dns(draft):
             return "external-dns"
     return None
@@ -228,10 +209,8 @@ def new_settings(draft: Answers) -> Mapping[str, object]:
 def _sketch_network(draft: Answers) -> Network:
     """A Network with only the platform's plain settings, which the version of a new network depends on."""
     model = registry.platform(draft.platform).settings
-    answers = {
-        key: answer for key in model.model_fields if isinstance(answer := draft.find_answer(("platform", key)), str)
-    }
-    settings = model.model_construct(None, **{**answers, "type": draft.platform})
+    answers = {key: draft.find_answer(("platform", key)) for key in model.model_fields} | {"type": draft.platform}
+    settings = model.model_construct(None, **{key: text for key, text in answers.items() if isinstance(text, str)})
     fields: dict[str, Any] = {"platform": settings, "organizations": (), "clusters": ()}
     return Network.model_construct(**fields)
 
@@ -244,14 +223,7 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
         earlier_names = [draft.get(("clusters", i, "name")) for i in range(index)]
         return cluster_name(str(entry.get("context", "")), earlier_names)
     if key == "domain":
-        name = str(draft.get(("clusters", index, "name")))
-        known_domains = [
-            (str(draft.get(("clusters", i, "name"))), str(c["domain"]))
-            for i, c in enumerate(draft.clusters)
-            if c.get("domain")
-        ]
-        needs_no_zone = bool(row and (row.simulated or row.is_planned))
-        return domain(name, simulated=needs_no_zone, others=known_domains, number=_network_number(draft))
+        return _propose_domain(draft, index)
     if key == "provider":
         # another provider would change the releases of a running network
         return PROVIDERS.get(row.provider or "") if row and draft.find_answer(("name",)) not in row.networks else None

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.network import schema
 from bevel_tui.network.wizard import tables
-from bevel_tui.network.wizard.answers import RPC_ANSWERS, SWITCH, SWITCHES, Draft, Judgement, place
+from bevel_tui.network.wizard.answers import RPC_ANSWERS, SWITCH, SWITCHES, Draft, place
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.labels import find_question
 from bevel_tui.network.wizard.proposals import role_field
@@ -31,22 +31,24 @@ class FieldGroup:
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """The questions of one step. `roots` are the parts of a preset whose problems belong to this step if no field shows
-    them.
+    """The questions of one step. Problems that no field shows belong to it if they are in the part of the preset that `id`
+    names, or in one of `other_roots`.
     """
 
     id: str
     title: str
     sentence: str
     groups: Callable[[Draft], tuple[FieldGroup, ...]]
-    roots: tuple[str, ...] = ()
+    other_roots: tuple[str, ...] = ()
+
+    def list_fields(self, draft: Draft) -> list[Field]:
+        """Those of all its groups."""
+        return [asked for group in self.groups(draft) for asked in group.fields]
 
 
 def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
-    path = (SWITCH, name)
-    return Field(
-        path, label, "choice", find_question(path) or label, SWITCHES[name], SWITCHES[name][0], advanced=advanced
-    )
+    path, answers = (SWITCH, name), SWITCHES[name]
+    return Field(path, label, "choice", find_question(path) or label, answers, answers[0], advanced=advanced)
 
 
 # ---------------------------------------------------------------- clusters
@@ -54,19 +56,15 @@ def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
 
 def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
     """Name and storage of each selected cluster."""
-    return tuple(
-        FieldGroup(
-            str(draft.get(("clusters", i, "name"))),
-            (
-                replace(field(("clusters", i, "name")), label="Name in the network"),
-                field(("clusters", i, "provider"), advanced=True),
-                field(("clusters", i, "storage", "class"), advanced=True),
-            ),
-            f"context {cluster['context']}",
-            i,
+    groups = []
+    for i, name in enumerate(draft.list_names("clusters")):
+        asked = (
+            replace(field(("clusters", i, "name")), label="Name in the network"),
+            field(("clusters", i, "provider"), advanced=True),
+            field(("clusters", i, "storage", "class"), advanced=True),
         )
-        for i, cluster in enumerate(draft.clusters)
-    )
+        groups.append(FieldGroup(name, asked, f"context {draft.contexts[i]}", i))
+    return tuple(groups)
 
 
 # ---------------------------------------------------------------- platform
@@ -93,10 +91,9 @@ def platform(draft: Draft) -> tuple[FieldGroup, ...]:
 def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
     """The gateway, and its settings for each cluster."""
     groups = [FieldGroup("", tuple(_ask_for_gateway(draft)))]
-    for i, cluster in enumerate(draft.clusters):
+    for i, name in enumerate(draft.list_names("clusters")):
         if cluster_fields := tuple(_ask_for_entrance(draft, i)):
-            title = f"Cluster {draft.get(('clusters', i, 'name'))}"
-            groups.append(FieldGroup(title, cluster_fields, f"context {cluster['context']}", i))
+            groups.append(FieldGroup(f"Cluster {name}", cluster_fields, f"context {draft.contexts[i]}", i))
     return tuple(groups)
 
 
@@ -118,8 +115,8 @@ def _ask_for_gateway(draft: Draft) -> Iterator[Field]:
 def _ask_for_host_names(draft: Draft) -> Iterator[Field]:
     yield _new_switch("names", "Host names")
     if not draft.has_address_names:
-        for i in range(len(draft.clusters)):
-            yield replace(field(("clusters", i, "domain")), label=f"Domain of {draft.get(('clusters', i, 'name'))}")
+        for i, name in enumerate(draft.list_names("clusters")):
+            yield replace(field(("clusters", i, "domain")), label=f"Domain of {name}")
 
 
 def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
@@ -127,9 +124,8 @@ def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
     if draft.gateway not in ("none", "gateway-api"):
         yield replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
     if keys := draft.list_existing_keys(index):
-        yield from (
-            field(("clusters", index, "existing_gateway", key), advanced=key == "ingress_class") for key in keys
-        )
+        for key in keys:
+            yield field(("clusters", index, "existing_gateway", key), advanced=key == "ingress_class")
     elif draft.gateway != "none":
         yield field(("clusters", index, "gateway_annotations"), advanced=True)
     if draft.asks_for_scheme(index):
@@ -159,9 +155,8 @@ def _ask_who_reaches(draft: Draft) -> list[Field]:
 
 def organizations(draft: Draft) -> tuple[FieldGroup, ...]:
     """The organizations with their nodes, then the entries of the platform's other tables."""
-    return tuple(
-        entry(draft, root) for table in tables.list_tables(draft) for root in tables.list_entries(draft, table)
-    )
+    roots = (root for table in tables.list_tables(draft) for root in tables.list_entries(draft, table))
+    return tuple(entry(draft, root) for root in roots)
 
 
 def entry(draft: Draft, root: YamlPath) -> FieldGroup:
@@ -171,28 +166,18 @@ def entry(draft: Draft, root: YamlPath) -> FieldGroup:
     note = tables.ListTable(root[:-1]).noun
     if root[0] == "organizations":
         note += f" of {tables.name_entry(draft, root[:2])}"
-    return FieldGroup(tables.name_entry(draft, root) or note, tables.list_fields(root), note)
+    return FieldGroup(tables.name_entry(draft, root) or note, tuple(tables.list_fields(root)), note)
 
 
 def organization(draft: Draft, index: int) -> FieldGroup:
     """The questions about one organization."""
     root: YamlPath = ("organizations", index)
-    cluster_field = field((*root, "cluster"))
-    names = tuple(str(draft.get(("clusters", i, "name"))) for i in range(len(draft.clusters)))
+    cluster_field = replace(field((*root, "cluster")), kind="choice", choices=tuple(draft.list_names("clusters")))
     roles = role_field(draft.platform)
     nodes = [field((*root, roles, key), advanced=key not in _COUNTED) for key in _role_keys(roles)]
     advanced_fields = [field((*root, key), advanced=True) for key in ("subject", "namespace", "managed", "state")]
-    return FieldGroup(
-        str(draft.get((*root, "name"))),
-        (
-            field((*root, "name")),
-            replace(cluster_field, kind="choice", choices=names),
-            *nodes,
-            *advanced_fields,
-        ),
-        "founder" if index == 0 else "",
-        index,
-    )
+    asked = (field((*root, "name")), cluster_field, *nodes, *advanced_fields)
+    return FieldGroup(str(draft.get((*root, "name"))), asked, "founder" if index == 0 else "", index)
 
 
 #: the node counts that the table shows
@@ -241,9 +226,8 @@ def _ask_for_dns(draft: Draft) -> Iterator[Field]:
         yield field(("dns", "rfc2136", "key_algorithm"), advanced=True)
     yield from (field(("dns", key), advanced=True) for key in ("resolvers", "ttl"))
     if len(draft.clusters) > 1:
-        for i in range(len(draft.clusters)):
-            mode = field(("clusters", i, "dns"), advanced=True)
-            yield replace(mode, label=f"DNS of {draft.get(('clusters', i, 'name'))}")
+        for i, name in enumerate(draft.list_names("clusters")):
+            yield replace(field(("clusters", i, "dns"), advanced=True), label=f"DNS of {name}")
 
 
 def _ask_for_keys(draft: Draft) -> Iterator[Field]:
@@ -277,38 +261,20 @@ def _ask_for_monitoring(draft: Draft) -> Iterator[Field]:
             yield replace(field(("monitoring", "labels"), advanced=True), label="Labels for Prometheus")
 
 
-def nothing(_draft: Draft) -> tuple[FieldGroup, ...]:
-    """The review asks nothing."""
-    return ()
-
-
+_OPTIONS = ("dns", "vault", "registry", "monitoring", "charts", "probe", "placement", "pods")
 SECTIONS: tuple[Section, ...] = (
-    Section("clusters", "Clusters", "Which clusters does the network run on?", clusters, ("clusters",)),
-    Section("platform", "Ledger", "Which ledger do you need?", platform, ("name", "platform")),
-    Section("gateway", "Gateway", "Which gateway leads into each cluster?", gateway, ("gateway", "exposure")),
-    Section(
-        "organizations",
-        "Organizations",
-        "Who takes part, and with which nodes?",
-        organizations,
-        ("organizations",),
-    ),
-    Section(
-        "services",
-        "Options",
-        "DNS records, sizes, keys, images and monitoring",
-        services,
-        ("dns", "vault", "registry", "monitoring", "charts", "probe", "placement", "pods"),
-    ),
-    Section("review", "Review", "Review your answers, then deploy.", nothing),
+    Section("clusters", "Clusters", "Which clusters does the network run on?", clusters),
+    Section("platform", "Ledger", "Which ledger do you need?", platform, ("name",)),
+    Section("gateway", "Gateway", "Which gateway leads into each cluster?", gateway, ("exposure",)),
+    Section("organizations", "Organizations", "Who takes part, and with which nodes?", organizations),
+    Section("services", "Options", "DNS records, sizes, keys, images and monitoring", services, _OPTIONS),
+    Section("review", "Review", "Review your answers, then deploy.", lambda _: ()),
 )
 
 
 def unasked(draft: Draft) -> tuple[str, ...]:
     """Parts of the preset that the wizard does not ask for, such as `placement.tolerations`. They stay as they are."""
-    asked_paths = {
-        asked_field.path for section in SECTIONS for group in section.groups(draft) for asked_field in group.fields
-    }
+    asked_paths = {asked.path for section in SECTIONS for asked in section.list_fields(draft)}
     unasked_parts = (
         ".".join(str(part) for part in path if not isinstance(part, int))
         for path in _unasked_paths(draft.document(), (), asked_paths)
@@ -338,13 +304,13 @@ def section_of(problem: PresetProblem, draft: Draft) -> Section:
     if problem.code == "domain-missing":
         return SECTIONS[2]
     for section in SECTIONS:
-        if any(section_field.path == path for group in section.groups(draft) for section_field in group.fields):
+        if any(asked.path == path for asked in section.list_fields(draft)):
             return section
     if any(path[: len(table.path)] == table.path for table in tables.list_tables(draft)):
         return SECTIONS[3]
-    return next((s for s in SECTIONS if path and path[0] in s.roots), SECTIONS[-1])
+    return next((s for s in SECTIONS if path and path[0] in (s.id, *s.other_roots)), SECTIONS[-1])
 
 
-def errors_of(section: Section, draft: Draft, judgement: Judgement) -> tuple[PresetProblem, ...]:
+def errors_of(section: Section, draft: Draft) -> tuple[PresetProblem, ...]:
     """The errors that can be corrected in a section."""
-    return tuple(problem for problem in judgement.errors if section_of(problem, draft).id == section.id)
+    return tuple(problem for problem in draft.judge().errors if section_of(problem, draft).id == section.id)

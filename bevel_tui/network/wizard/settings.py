@@ -40,12 +40,8 @@ def list_settings(draft: Draft) -> dict[str, Setting]:
     for section in sorted(questions.SECTIONS[:-1], key=lambda section: _ORDER.index(section.id)):
         for table in tables.list_tables(draft) if section.id == "organizations" else ():
             names = ", ".join(tables.name_entry(draft, root) for root in tables.list_entries(draft, table))
-            field = Field(
-                table.path,
-                table.title,
-                "list",
-                f"Enter opens the table, where you add and remove {table.title.lower()}.",
-            )
+            help_text = f"Enter opens the table, where you add and remove {table.title.lower()}."
+            field = Field(table.path, table.title, "list", help_text)
             settings[table.title] = Setting("Network", field, names, is_table=True)
         for group in section.groups(draft):
             owner = group.title or section.title
@@ -56,8 +52,7 @@ def list_settings(draft: Draft) -> dict[str, Setting]:
 
 
 def _show_value(draft: Draft, field: Field) -> str:
-    value = draft.get(field.path)
-    text = field.show(field.default if value is None else value)
+    text = draft.show(field)
     return field.describe(text).title if field.kind == "choice" else text
 
 
@@ -93,9 +88,8 @@ def _list_other_values(draft: Draft, field: Field) -> list[object]:
     value = draft.get(field.path)
     value = field.default if value is None else value
     if field.kind == "choice":
-        return [
-            choice if field.path[0] == SWITCH else field.read(choice) for choice in field.choices if choice != value
-        ]
+        read = str if field.path[0] == SWITCH else field.read
+        return [read(choice) for choice in field.choices if choice != value]
     if isinstance(value, bool):
         return [not value]
     if isinstance(value, int):

@@ -22,8 +22,7 @@ def summarize_section(draft: Draft, section: str) -> str:
     """The answers of the section with this id. Empty for the review."""
     match section:
         case "clusters" | "organizations":
-            count = len(draft.clusters if section == "clusters" else draft.organizations)
-            return ", ".join(str(draft.get((section, index, "name"))) for index in range(count)) or "none"
+            return ", ".join(draft.list_names(section)) or "none"
         case "platform":
             return f"{PLATFORMS[draft.platform].title} {draft.get(('platform', 'version')) or ''}".strip()
         case "gateway":

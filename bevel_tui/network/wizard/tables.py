@@ -81,18 +81,14 @@ def name_entry(draft: Draft, root: YamlPath) -> str:
     return str(draft.get((*root, "name")) or "")
 
 
-def list_fields(root: YamlPath) -> tuple[Field, ...]:
+def list_fields(path: YamlPath, section: str = "") -> Iterator[Field]:
     """The fields of a row that is not an organization, with those of its nested sections."""
-    return tuple(_walk_fields(root, ""))
-
-
-def _walk_fields(path: YamlPath, section: str) -> Iterator[Field]:
     for key in schema.at(path)[0].part("properties"):
         declared = field((*path, key), advanced=key not in _MAIN_FIELDS)
         if schema.at((*declared.path, 0, "name")):
             continue  # a table within a row: only the preset's file has it
         if declared.kind == "map" and schema.at(declared.path)[0].get("properties"):
-            yield from _walk_fields(declared.path, key.capitalize())
+            yield from list_fields(declared.path, key.capitalize())
         else:
             yield replace(declared, label=f"{section} {key.replace('url', 'URL')}") if section else declared
 

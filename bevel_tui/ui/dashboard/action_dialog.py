@@ -10,7 +10,7 @@ from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
-from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, ask_minutes, offer_answers, show_waiting
+from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, offer_answers, show_waiting
 from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
@@ -37,7 +37,7 @@ def name_action(action: Action) -> str:
     is_whole_network = action.kind == "retry-release" and action.namespace is None
     # a button has one line, and would drop a longer name altogether
     name = action.name if len(action.name) <= 36 else f"…{action.name[-35:]}"
-    return f"{'Deploy the network again' if is_whole_network else ACTION_KINDS[action.kind][1]}: {name}"
+    return clean(f"{'Deploy the network again' if is_whole_network else ACTION_KINDS[action.kind][1]}: {name}")
 
 
 def find_managed_verb(finding: Finding) -> str:
@@ -58,12 +58,10 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject) 
     if len(actions) == 1 and not advice:
         begin(actions[0])
     elif actions:
-        answers = (
-            DialogButton(str(n), clean(name_action(each)), partial(begin, each)) for n, each in enumerate(actions, 1)
-        )
+        answers = (DialogButton(str(n), name_action(each), partial(begin, each)) for n, each in enumerate(actions, 1))
         offer_answers(screen.app, "Choose an action", advice or "You confirm in the next step.", *answers)
     elif advice:
-        offer_answers(screen.app, "Another program manages this release", advice, DialogButton("c", "Close"))
+        offer_answers(screen.app, "Another program manages this release", advice, CLOSE)
     elif isinstance(about, Finding):
         screen.notify("bevel-tui cannot apply this fix for you.")
     else:
@@ -114,7 +112,7 @@ def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Sess
         return
     run = next((run for run in reversed(runs) if run.running and run.view.finished is None), None)
     if run is None:
-        offer_answers(screen.app, "More time", _ANOTHER, DialogButton("c", "Close"))
+        offer_answers(screen.app, "More time", _ANOTHER, CLOSE)
         return
 
     def extend(minutes: int) -> None:
@@ -122,6 +120,5 @@ def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Sess
         screen.notify(f"Added {minutes} minutes to the run's time limit.")
 
     heading = clean(f"Extend the time limit for the {run.title}.")
-    ask_minutes(
-        screen.app, f"{heading}\n\nTo give a single step more time, press x on the run's screen.", extend, run.ended
-    )
+    text = f"{heading}\n\nTo give a single step more time, press x on the run's screen."
+    ask_minutes(screen.app, text, extend, run.ended)

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
 from rich.text import Text
+from textual import on, work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container, VerticalScroll
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
     from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
 
 _READING = "Reading the clusters. This takes a few seconds."
+_CHOOSE = "Press Enter to see the preset that describes the network."
 _NOTHING = (
     "No other networks were found.\n\nIf Argo CD deployed your network, the kubeconfig also needs a context for the cluster in which Argo CD "
     "runs."
@@ -63,13 +65,11 @@ class AdoptionScreen(BaseScreen):
         self.set_focus(self.query_one("#running"))
         self.action_read()
 
-    def action_read(self) -> None:
-        self._show_message(_READING)
-        self.run_worker(self._find_networks(), name="networks", group="read", exclusive=True)
-
-    async def _find_networks(self) -> None:
+    @work(group="read", exclusive=True)
+    async def action_read(self) -> None:
         from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError
 
+        self._show_message(_READING)
         try:
             networks = await self._tools.find()
         except NoNetworkError:
@@ -84,33 +84,29 @@ class AdoptionScreen(BaseScreen):
         ]
         table = self.query_one("#running", Table)
         table.fill([(str(number), _network_cells(network)) for number, network in enumerate(self._found)])
-        self._show_message("Press Enter to see the preset that describes the network." if self._found else _NOTHING)
+        self._show_message(_CHOOSE if self._found else _NOTHING)
 
     def _show_message(self, text: str) -> None:
         self.query_one("#told", Static).update(Content("\n".join(map(clean, text.split("\n")))))
 
-    def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
-        if event.row_key.value is not None:
-            self._show_message("Describing the network.")
-            chosen = self._found[int(event.row_key.value)]
-            self.run_worker(self._open_preset(chosen), name="describe", group="read", exclusive=True)
-
-    async def _open_preset(self, chosen: RunningNetwork) -> None:
+    @on(DataTable.RowSelected)
+    @work(group="read", exclusive=True)
+    async def _open_preset(self, event: DataTable.RowSelected) -> None:
+        self._show_message("Describing the network.")
         try:
-            adopted = await asyncio.to_thread(chosen.describe)
+            adopted = await asyncio.to_thread(self._found[int(str(event.row_key.value))].describe)
         except BevelError as error:
             self._show_message(format_error(error))
             return
-        self._show_message("Press Enter to see the preset that describes the network.")
+        self._show_message(_CHOOSE)
         self.app.push_screen(AdoptedScreen(self._tools, adopted))
 
 
 def _network_cells(network: RunningNetwork) -> tuple[Text, ...]:
     namespaces = ", ".join(dict.fromkeys(place.namespace for place in network.places))
     clusters = ", ".join(dict.fromkeys(place.cluster for place in network.places))
-    return plain_cell(network.title, "bold"), *map(
-        plain_cell, (namespaces, clusters, ", ".join(network.managers) or "Helm")
-    )
+    managers = ", ".join(network.managers) or "Helm"
+    return plain_cell(network.title, "bold"), *map(plain_cell, (namespaces, clusters, managers))
 
 
 class AdoptedScreen(BaseScreen):
@@ -156,9 +152,8 @@ class AdoptedScreen(BaseScreen):
 
     def unsaved(self) -> str | None:
         """A sentence about the preset, until it is saved."""
-        return (
-            None if self._saved else "The preset for the adopted network has not been saved. Press Ctrl+S to save it."
-        )
+        sentence = "The preset for the adopted network has not been saved. Press Ctrl+S to save it."
+        return None if self._saved else sentence
 
     def action_save(self) -> None:
         """Ask for a file, write the preset, and watch the network."""

@@ -5,11 +5,15 @@ from __future__ import annotations
 import os
 import subprocess
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, ClassVar
+from functools import partial
+from typing import ClassVar
 
 from textual.app import SuspendNotSupported
 from textual.binding import Binding, BindingType
+from textual.widget import Widget
 
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.ui.base import FILTER, BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import extend_run, offer_actions
@@ -23,16 +27,10 @@ from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import format_problem, from_finding
 from bevel_tui.views.state_labels import clean
 
-if TYPE_CHECKING:
-    from textual.widget import Widget
-
-    from bevel_tui.records.findings import Finding
-    from bevel_tui.records.snapshot import Snapshot
-
-
+ACT = Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm")
 #: for screens with a list of objects or findings
 INSPECT = (
-    Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
+    ACT,
     Binding("l", "inspect('logs')", "Logs", id="dashboard.logs", tooltip="Show its logs"),
     Binding("d,e", "inspect('events')", "Describe", id="dashboard.events", tooltip="Show its state and events"),
     Binding("Y", "inspect('yaml')", "YAML", id="dashboard.yaml", tooltip="Show its YAML"),
@@ -83,15 +81,12 @@ class SourceScreen(BaseScreen):
 
     def redraw(self) -> None:
         """Draw if the screen is visible and the source has changed."""
-        if not self.is_current and self._seen >= 0:
-            return
-        if self.source.revision == self._seen or self.source.snapshot is None:
+        is_hidden = not self.is_current and self._seen >= 0
+        if is_hidden or self.source.revision == self._seen or self.source.snapshot is None:
             return
         self._seen = self.source.revision
-        overview = self.source.overview
-        if overview is not None:
-            self.header.network = ", ".join(overview.networks)
-            self.header.simulated = overview.simulated
+        self.header.network = ", ".join(self.source.overview.networks)
+        self.header.simulated = self.source.overview.simulated
         self.header.note = "the file differs from what runs" if self.source.has_undeployed_edits else ""
         self.draw(self.source.snapshot)
 
@@ -100,7 +95,8 @@ class SourceScreen(BaseScreen):
 
     def where(self) -> tuple[str, str | None] | None:
         """The cluster and namespace of the screen, for the shell."""
-        return None
+        subject = self.selected_subject()
+        return (subject.cluster, subject.namespace) if subject is not None else None
 
     def places(self) -> Iterable[PaletteCommand]:
         """Clusters, organizations, findings and objects."""
@@ -112,12 +108,10 @@ class SourceScreen(BaseScreen):
 
     def action_inspect(self, tab: Tab) -> None:
         """Show the selected object: its YAML, its state and events, or its logs."""
-        subject = self.selected_subject()
+        subject, navigator = self.selected_subject(), self.source.navigator
         if subject is None:
             self.notify("Select an object first.")
-        elif self.source.navigator is not None and not self.source.navigator.open_object(
-            self.app, self.source, subject, tab
-        ):
+        elif navigator is not None and not navigator.open_object(self.app, self.source, subject, tab):
             self.notify(f"A {clean(subject.kind)} has no YAML, events or logs of its own.")
 
     def selected_finding(self) -> Finding | None:
@@ -144,19 +138,14 @@ class SourceScreen(BaseScreen):
 
     def commands(self) -> Iterable[PaletteCommand]:
         yield PaletteCommand("Check now", "Run the reachability checks again", self.action_checks)
-        yield PaletteCommand("Extend a run's time limit", "Extend a run's time limit", self.more_time)
-
-    def more_time(self) -> None:
-        """Ask how much more time the current run gets."""
-        extend_run(self, self.source, get_host(self.app).sessions)
+        extend = partial(extend_run, self, self.source, get_host(self.app).sessions)
+        yield PaletteCommand("Extend a run's time limit", "Extend a run's time limit", extend)
 
     def action_checks(self) -> None:
         """Run the reachability checks of all networks again. Results appear one by one."""
-        watch = self.source.watch
-        if watch is None:
-            return
-        self.notify("Running the reachability checks.")
-        self.run_worker(watch.probe(), name="checks", exclusive=True, group="checks")
+        if self.source.watch is not None:
+            self.notify("Running the reachability checks.")
+            self.run_worker(self.source.watch.probe(), name="checks", exclusive=True, group="checks")
 
     def action_shell(self) -> None:
         """Suspend the application and run the user's $SHELL. The kubeconfig does not change: a printed line names the context."""

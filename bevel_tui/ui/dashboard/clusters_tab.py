@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
 from textual.app import ComposeResult
 from textual.containers import Vertical
@@ -39,18 +39,17 @@ class ClustersTab(Vertical):
         return find_row(self._source.overview, self.query_one(Table).selected_key)
 
     def draw(self) -> None:
-        if self._source.overview is not None:
-            self.query_one(Table).fill(_place_rows(self._source.overview))
-            self.on_data_table_row_highlighted()
+        self.query_one(Table).fill(_place_rows(self._source.overview))
+        self.on_data_table_row_highlighted()
 
     def on_data_table_row_highlighted(self) -> None:
         row = self.selected
         self.query_one("#about-place", Static).update(FactList(_list_facts(row) if row is not None else ()))
 
 
-def find_row(overview: Overview | None, key: str | None) -> ClusterRow | OrganizationRow | None:
+def find_row(overview: Overview, key: str | None) -> ClusterRow | OrganizationRow | None:
     """The row whose key is ``CLUSTER`` or ``CLUSTER/NETWORK/ORGANIZATION``."""
-    for cluster in overview.clusters if overview is not None else ():
+    for cluster in overview.clusters:
         if key == cluster.cluster:
             return cluster
         for organization in cluster.organizations:
@@ -59,19 +58,18 @@ def find_row(overview: Overview | None, key: str | None) -> ClusterRow | Organiz
     return None
 
 
-def _format_share(pair: tuple[int, int]) -> str:
-    return f"{pair[0]}/{pair[1]}" if pair[1] else "-"
+def _format_share(*pairs: tuple[int, int]) -> str:
+    """The sum of pairs (ready, all)."""
+    ready, total = sum(pair[0] for pair in pairs), sum(pair[1] for pair in pairs)
+    return f"{ready}/{total}" if total else "-"
 
 
 def _place_rows(overview: Overview) -> Iterator[Row]:
     for cluster in overview.clusters:
-        pods = _sum_pairs(row.pods for row in cluster.organizations)
-        releases = _sum_pairs(row.releases for row in cluster.organizations)
-        figures = (_format_share(pods), _format_share(releases), _reachability_text(cluster))
-        yield (
-            cluster.cluster,
-            (plain_cell(cluster.cluster, "bold"), state_cell(cluster.state), *map(plain_cell, figures)),
-        )
+        pods = _format_share(*(row.pods for row in cluster.organizations))
+        releases = _format_share(*(row.releases for row in cluster.organizations))
+        name, figures = plain_cell(cluster.cluster, "bold"), (pods, releases, _reachability_text(cluster))
+        yield cluster.cluster, (name, state_cell(cluster.state), *map(plain_cell, figures))
         for row in cluster.organizations:
             name = plain_cell(f"  {row.place.organization or 'gateway'}")
             figures = (_format_share(row.pods), _format_share(row.releases), row.ledger_text or "-")
@@ -80,11 +78,6 @@ def _place_rows(overview: Overview) -> Iterator[Row]:
 
 def _place_key(row: OrganizationRow) -> str:
     return f"{row.place.cluster}/{row.place.network}/{row.place.organization}"
-
-
-def _sum_pairs(pairs: Iterable[tuple[int, int]]) -> tuple[int, int]:
-    all_pairs = list(pairs)
-    return sum(pair[0] for pair in all_pairs), sum(pair[1] for pair in all_pairs)
 
 
 def _reachability_text(cluster: ClusterRow) -> str:

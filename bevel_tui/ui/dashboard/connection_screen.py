@@ -7,29 +7,25 @@ from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
 from textual import work
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from bevel_tui import api
 from bevel_tui.api.simulation import read_loopback_routes
-from bevel_tui.records.errors import BevelError
-from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
+from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import show_dialog
+from bevel_tui.ui.widgets.dialog import notify_errors, show_dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.wizard.file_dialog import FileDialog
-from bevel_tui.views.endpoint_commands import call, find_loopbacks
-from bevel_tui.views.problems import format_error
-from bevel_tui.views.reachability import endpoints
-from bevel_tui.views.state_labels import clean
+from bevel_tui.views.endpoint_commands import call, draw_endpoints, find_loopbacks
+from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 
-class ConnectionScreen(BaseScreen):
+class ConnectionScreen(TextScreen):
     """The endpoints of a network, as its preset describes them."""
 
     heading = "Connection data"
@@ -54,37 +50,30 @@ class ConnectionScreen(BaseScreen):
         kubeconfig: str | None = None,
     ) -> None:
         """`gateways` are the addresses of each cluster's gateway. Calls to simulated clusters need them."""
-        super().__init__()
-        self._simulated = simulated
+        super().__init__(Lines(id="endpoints", title="Endpoints"), network.name, simulated=simulated)
         self._tools, self._network = tools, network
         self._endpoints = api.endpoints(network)
         self._gateways, self._kubeconfig = gateways or {}, kubeconfig
         self._loopbacks: dict[str, str] = {}
 
-    def body(self) -> ComposeResult:
-        yield Lines(id="endpoints", title="Endpoints")
-
     def on_mount(self) -> None:
-        self.header.network, self.header.simulated = self._network.name, self._simulated
-        self.set_focus(self.query_one("#endpoints"))
         if self._simulated:
-            self.run_worker(self._read_loopbacks(), name="loopbacks", group="loopbacks")
+            self._read_loopbacks()
 
+    @work(group="loopbacks")
     async def _read_loopbacks(self) -> None:
         routes = await read_loopback_routes(self._network, kubeconfig=self._kubeconfig)
         self._loopbacks = find_loopbacks(self._endpoints, self._gateways, routes)
-        self.on_lines_resized()
+        self.redraw()
 
-    def on_lines_resized(self) -> None:
-        box = self.query_one("#endpoints", Lines)
-        canvas = Canvas(box.room)
-        lines = endpoints(self._endpoints, self._network.platform.type, canvas, self._loopbacks)[1:]
+    def draw(self, canvas: Canvas) -> list[Line]:
+        lines = draw_endpoints(self._endpoints, self._network.platform.type, canvas, self._loopbacks)[1:]
         if self._simulated:
             reach = "only bevel-tui can reach these addresses"
             if self._loopbacks:
                 reach = "the example calls connect to them on this machine"
             lines = [*wrap(canvas, (f"The clusters are simulated: {reach}.", "yellow")), (), *lines]
-        box.show(lines)
+        return lines
 
     def action_copy(self) -> None:
         outside = [endpoint for endpoint in self._endpoints if endpoint.exposed] or self._endpoints
@@ -100,9 +89,6 @@ class ConnectionScreen(BaseScreen):
     @work(exclusive=True)
     async def _write_files(self, folder: Path) -> None:
         self.notify("Reading the certificates and genesis from the clusters.")
-        try:
+        with notify_errors(self.app):
             summary_lines = await self._tools.connect(self._network, folder)
-        except BevelError as error:
-            self.notify(format_error(error), severity="error")
-            return
-        self.notify("\n".join(map(clean, summary_lines)), title="Connection files", timeout=10)
+            self.notify("\n".join(map(clean, summary_lines)), title="Connection files", timeout=10)

@@ -52,8 +52,7 @@ class FindingScreen(SourceScreen):
         self.set_focus(self.query_one("#finding"))
 
     def draw(self, snapshot: Snapshot) -> None:
-        diagnosis = self.source.diagnosis
-        current = next((f for f in diagnosis.findings if f.id == self.finding.id), None)
+        current = next((f for f in self.source.diagnosis.findings if f.id == self.finding.id), None)
         self.over = current is None
         self.finding = current or self.finding
         self.on_lines_resized()
@@ -83,9 +82,6 @@ class FindingScreen(SourceScreen):
         root = self.source.diagnosis.chain(self.finding)[-1]
         self.app.push_screen(FindingScreen(self.source, root))
 
-    def where(self) -> tuple[str, str | None] | None:
-        return self.finding.cluster, self.finding.namespace
-
 
 def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, resolved: bool = False) -> list[Line]:
     """The lines of a finding, wrapped to the canvas. `resolved`: the newest snapshot does not contain it any more."""
@@ -96,25 +92,18 @@ def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
         lines = [*wrap(canvas, answer, f" {name_subject(finding)} no longer has this problem."), ()]
         problem = replace(problem, severity="info", remedy="", command="")
     lines += draw_problem(replace(problem, code=""), canvas)
-    chain = diagnosis.chain(finding)[1:]
-    if chain:
-        lines += _draw_section(canvas, "Caused by", *map(_summarize_finding, chain))
-    if below := group_by_cause(list(list_consequences(diagnosis, finding))):
-        lines += _draw_section(
-            canvas, "Consequences", *(f"{name_cause(each[0])}: {name_places(each)}" for each in below)
-        )
-    entry = BY_CODE.get(finding.code)
-    if entry is not None:
-        lines += _draw_section(canvas, f"About {finding.code}", entry.text, kind="dim")
+    causes = [
+        f"{name_subject(cause)} in {cause.namespace or cause.cluster}: {get_short_cause(cause)}"
+        for cause in diagnosis.chain(finding)[1:]
+    ]
+    groups = group_by_cause(list(list_consequences(diagnosis, finding)))
+    consequences = [f"{name_cause(group[0])}: {name_places(group)}" for group in groups]
+    lines += _draw_list("Caused by", causes, canvas) + _draw_list("Consequences", consequences, canvas)
+    if (entry := BY_CODE.get(finding.code)) is not None:
+        lines += [(), ((f"About {finding.code}", "bold"),), *wrap(canvas, "  ", (entry.text, "dim"))]
     return lines
 
 
-def _draw_section(canvas: Canvas, title: str, *paragraphs: str, kind: str = "") -> list[Line]:
-    lines: list[Line] = [(), ((title, "bold"),)]
-    for paragraph in paragraphs:
-        lines += wrap(canvas, "  " if kind else "  - ", (paragraph, kind), hang=2 if kind else 4)
-    return lines
-
-
-def _summarize_finding(finding: Finding) -> str:
-    return f"{name_subject(finding)} in {finding.namespace or finding.cluster}: {get_short_cause(finding)}"
+def _draw_list(title: str, items: list[str], canvas: Canvas) -> list[Line]:
+    lines = [line for item in items for line in wrap(canvas, "  - ", item, hang=4)]
+    return [(), ((title, "bold"),), *lines] if lines else []

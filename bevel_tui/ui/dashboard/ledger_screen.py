@@ -1,13 +1,16 @@
-"""The ledger of a network, live: heights of nodes, activity, and the latest blocks and transactions."""
+"""The ledger of a network, live: heights of nodes, activity, and the latest blocks and transactions.
+
+To send a transaction, the user types the same words as after `bevel-tui contract invoke`, so the screen teaches the command.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import AsyncGenerator, Awaitable, Callable
+import shlex
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from contextlib import aclosing
-from functools import partial
-from typing import TYPE_CHECKING, ClassVar
+from typing import ClassVar
 
 from textual import work
 from textual.app import ComposeResult
@@ -16,34 +19,26 @@ from textual.containers import Horizontal
 from textual.content import Content
 from textual.widgets import DataTable, Sparkline, Static
 
-from bevel_tui.api.contracts import has_contracts
+from bevel_tui.api import contracts
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
+from bevel_tui.network.model import Network
+from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.base_screen import RowTable
-from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
 from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.filter_line import FilterLine
+from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, require, show_dialog
+from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, notify_errors, require, show_dialog, show_error
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
-from bevel_tui.views.ledger_explorer import (
-    LedgerView,
-    describe_height,
-    describe_result,
-    describe_row,
-    fold_blocks,
-    list_details,
-)
-from bevel_tui.views.problems import format_error
-from bevel_tui.views.state_labels import Line, clean, strip_styles
+from bevel_tui.views import ledger_explorer, text_width
+from bevel_tui.views.ledger_explorer import LedgerView, describe_height, describe_result, describe_row, list_details
+from bevel_tui.views.state_labels import Line, clean, glyph, strip_styles, style
 from bevel_tui.views.text_width import Canvas, wrap
-
-if TYPE_CHECKING:
-    from bevel_tui.network.model import Network
 
 #: blocks with which the screen begins, and the most that it lists
 _FIRST, _LISTED = 100, 500
@@ -51,8 +46,6 @@ _FIRST, _LISTED = 100, 500
 _MINUTES = 30
 #: seconds between two drawings, and before a lost ledger is read again
 _REDRAW_EVERY, _RETRY_AFTER = 0.5, 10.0
-
-Follow = Callable[["Network", LedgerQuery], AsyncGenerator[NodeHeight | LedgerBlock]]
 
 
 class LedgerScreen(BaseScreen):
@@ -85,16 +78,14 @@ class LedgerScreen(BaseScreen):
         simulated: bool = False,
         find_simulated: Callable[[], Awaitable[bool]] | None = None,
         pods: bool = True,
-        follow: Follow | None = None,
         preset_option: str = "",
         is_sending: bool = False,
     ) -> None:
         """`simulated`: whether the clusters are simulated. `find_simulated` asks them, if the caller does not know yet.
-        `pods`: whether it may start pods, which some ledgers need, and send transactions. `follow` replaces `api.follow_ledger`.
+        `pods`: whether it may start pods, which some ledgers need, and send transactions.
         `preset_option` names the network in shown commands. `is_sending`: it begins with the question for a transaction."""
         super().__init__()
         self._network, self._simulated, self._find_simulated = network, simulated, find_simulated
-        self._follow: Follow = follow or partial(follow_ledger, kubeconfig=kubeconfig, pods=pods)
         self._query = LedgerQuery(blocks=_FIRST, channel=channel)
         self._organization = organization
         self._view = LedgerView(organization)
@@ -136,7 +127,7 @@ class LedgerScreen(BaseScreen):
         if action == "back" and self._sent.display:
             return True
         if action == "send":
-            return self._pods and has_contracts(self._network)
+            return self._pods and contracts.has_contracts(self._network)
         return super().check_action(action, parameters)
 
     def action_back(self) -> None:
@@ -148,9 +139,8 @@ class LedgerScreen(BaseScreen):
 
     def action_send(self) -> None:
         """Ask for a transaction and send it, unless one is on its way."""
-        if not any(
-            worker.group == "send" and worker.node is self and not worker.is_finished for worker in self.workers
-        ):
+        sending = (worker for worker in self.workers if worker.group == "send" and worker.node is self)
+        if all(worker.is_finished for worker in sending):
             self.run_worker(self._sent.send_transaction(), name="send", group="send")
 
     async def _mark_simulated(self, find_simulated: Callable[[], Awaitable[bool]]) -> None:
@@ -160,7 +150,8 @@ class LedgerScreen(BaseScreen):
         """Take what happens on the ledger. Reads it again after a while if it cannot be read."""
         while True:
             try:
-                async with aclosing(self._follow(self._network, self._query)) as entries:
+                entries = follow_ledger(self._network, self._query, kubeconfig=self._kubeconfig, pods=self._pods)
+                async with aclosing(entries):
                     async for entry in entries:
                         self._problem = ""
                         self._view.apply(entry)
@@ -208,7 +199,7 @@ class LedgerScreen(BaseScreen):
         rows: list[Row] = []
         newest_first = list(reversed(self._view.blocks))
         is_folded = self._folds and not self.query_one("#ledger-blocks", Table).pattern
-        for blocks in fold_blocks(newest_first) if is_folded else [[block] for block in newest_first]:
+        for blocks in ledger_explorer.fold_blocks(newest_first) if is_folded else [[block] for block in newest_first]:
             if len(rows) >= _LISTED:
                 break
             block = blocks[0]
@@ -223,16 +214,12 @@ class LedgerScreen(BaseScreen):
                 rows.append((f"{key}/{transaction.id}", (*map(plain_cell, words), result)))
         return rows
 
-    def _selected_entry(self) -> LedgerBlock | LedgerTransaction | None:
-        return self._entries.get(self.query_one("#ledger-blocks", Table).selected_key or "")
-
     def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:
         entry = self._entries.get(event.row_key.value or "")
         if event.data_table.id == "ledger-blocks" and entry is not None:
             self.app.push_screen(EntryScreen(entry, self._network.name, simulated=self._simulated))
 
     def action_fold(self) -> None:
-        """List each empty block, or fold them again."""
         self._folds, self._has_news = not self._folds, True
         self._draw()
 
@@ -252,31 +239,26 @@ class LedgerScreen(BaseScreen):
     async def _open_entry(self, name: str) -> None:
         entry = self._view.find_entry(name)
         if entry is None and not self._pods:
-            self.notify(
-                "With --readonly, only the listed entries can be opened: a search may start a pod.", severity="warning"
-            )
+            text = "With --readonly, only the listed entries can be opened: a search may start a pod."
+            self.notify(text, severity="warning")
             return
-        try:
-            entry = entry or await open_ledger_entry(
-                self._network, name, channel=self._query.channel, kubeconfig=self._kubeconfig
-            )
-        except BevelError as error:
-            self.notify(format_error(error), severity="error")
-            return
-        if entry is None:
-            self.notify(clean(f"The ledger has no block or transaction {name}."), severity="warning")
-        elif self.is_current:
-            self.app.push_screen(EntryScreen(entry, self._network.name, simulated=self._simulated))
+        with notify_errors(self.app):
+            channel, kubeconfig = self._query.channel, self._kubeconfig
+            entry = entry or await open_ledger_entry(self._network, name, channel=channel, kubeconfig=kubeconfig)
+            if entry is None:
+                self.notify(clean(f"The ledger has no block or transaction {name}."), severity="warning")
+            elif self.is_current:
+                self.app.push_screen(EntryScreen(entry, self._network.name, simulated=self._simulated))
 
     def action_copy(self) -> None:
-        entry = self._selected_entry()
+        entry = self._entries.get(self.query_one(RowTable).selected_key or "")
         texts = [] if entry is None else _list_copies(entry)
         texts += [("Command", self._sent.command)] if self._sent.command else []
         if texts:
             self.app.push_screen(CopyDialog(*texts))
 
 
-class EntryScreen(BaseScreen):
+class EntryScreen(TextScreen):
     """One block or transaction with all its fields."""
 
     heading = "Ledger"
@@ -284,21 +266,12 @@ class EntryScreen(BaseScreen):
         Binding("y", "copy", "Copy", id="ledger.copy", tooltip="Copy the hash or the content"),
     ]
 
-    def __init__(self, entry: LedgerBlock | LedgerTransaction, network: str, *, simulated: bool = False) -> None:
-        super().__init__()
-        self._entry, self._network_name, self._simulated = entry, network, simulated
+    def __init__(self, entry: LedgerBlock | LedgerTransaction, network: str, *, simulated: bool) -> None:
+        title = f"Block {entry.number}" if isinstance(entry, LedgerBlock) else "Transaction"
+        super().__init__(Lines(id="ledger-entry", title=title), network, simulated=simulated)
+        self._entry = entry
 
-    def body(self) -> ComposeResult:
-        title = f"Block {self._entry.number}" if isinstance(self._entry, LedgerBlock) else "Transaction"
-        yield Lines(id="ledger-entry", title=title)
-
-    def on_mount(self) -> None:
-        self.header.network, self.header.simulated = self._network_name, self._simulated
-        self.set_focus(self.query_one("#ledger-entry"))
-
-    def on_lines_resized(self) -> None:
-        box = self.query_one("#ledger-entry", Lines)
-        canvas = Canvas(box.room)
+    def draw(self, canvas: Canvas) -> list[Line]:
         lines: list[Line] = []
         for label, value in list_details(self._entry):
             if len(label[0]) + len(value[0]) <= canvas.width:
@@ -306,7 +279,7 @@ class EntryScreen(BaseScreen):
             else:  # a hash stays whole on a line of its own
                 lines += [(label,)] if label[0].strip() else []
                 lines += wrap(canvas, "  ", value)
-        box.show(lines)
+        return lines
 
     def action_copy(self) -> None:
         self.app.push_screen(CopyDialog(*_list_copies(self._entry)))
@@ -321,3 +294,107 @@ def _list_copies(entry: LedgerBlock | LedgerTransaction) -> list[tuple[str, str]
 def _shorten(name: str) -> str:
     """The ends of a long hash, by which users recognize it."""
     return name if len(name) <= 24 else f"{name[:8]}…{name[-4:]}"
+
+
+class TransactionPanel(Lines):
+    """Asks for a call, sends it and shows what happens. It is hidden until the first call."""
+
+    DEFAULT_CSS = "TransactionPanel { display: none; }"
+
+    def __init__(self, network: Network, kubeconfig: str | None, channel: str, options: str) -> None:
+        """`options` are those with which a command finds the network, with a leading space."""
+        super().__init__(id="ledger-sent", title="Your transaction", can_focus=False)
+        self.border_subtitle = "y copies the command, Esc closes"
+        self._network, self._kubeconfig, self._channel, self._options = network, kubeconfig, channel, options
+        #: the headless command of the last call; empty before the first one
+        self.command = ""
+        self._typed = ""
+        self._outcome: ContractResult | BevelError | None = None
+
+    async def send_transaction(self) -> None:
+        """Ask for a call and make it. Run it in a worker."""
+        try:
+            known = await contracts.list_contracts(self._network, kubeconfig=self._kubeconfig)
+        except BevelError as error:
+            show_error(self.app, error)
+            return
+        placeholder, text = "empty: a test transaction that changes no data", _describe_contracts(known)
+        question = DialogQuestion("Contract, function and arguments", self._typed, placeholder)
+        dialog = QuestionDialog("Send a transaction", text, [question], verb="sends", find_fault=_find_fault)
+        answers = await self.app.push_screen_wait(dialog)
+        if answers is None:
+            return
+        self._typed = answers[0]
+        words = shlex.split(self._typed) or ["", ""]
+        call = ContractCall(contract=words[0], function=words[1], arguments=tuple(words[2:]), channel=self._channel)
+        is_query = _is_query(call, known)
+        self.command, self._outcome, self.display = self._write_command(words, is_query=is_query), None, True
+        self.screen.refresh_bindings()
+        send = contracts.query_contract if is_query else contracts.invoke_contract
+        try:
+            self._outcome = await send(self._network, call, kubeconfig=self._kubeconfig)
+        except BevelError as error:
+            self._outcome = error
+            show_error(self.app, error)
+
+    def _write_command(self, words: Sequence[str], *, is_query: bool) -> str:
+        if not words[0]:
+            return f"bevel-tui check --transaction{self._options}"
+        options = self._options + (f" --channel {quoted(self._channel)}" if self._channel else "")
+        command, call = f"bevel-tui contract {'query' if is_query else 'invoke'}", " ".join(map(quoted, words))
+        has_dash = any(word.startswith("-") for word in words)
+        return f"{command}{options} -- {call}" if has_dash else f"{command} {call}{options}"
+
+    def draw(self, heights: Iterable[NodeHeight]) -> None:
+        """Show the state of the last call. `heights` tell which clusters have its block."""
+        if self.command:
+            canvas = Canvas(self.room)
+            command = text_width.command(canvas, self.command)
+            lines = self._list_outcome(canvas, heights)
+            fits = len(command) <= 2 and all(sum(len(text) for text, _ in line) <= canvas.width for line in command)
+            lines += command if fits else [canvas.fit((f"  {self.command}", "cyan"))]
+            self.styles.height = len(lines) + 2
+            self.show(lines)
+
+    def _list_outcome(self, canvas: Canvas, heights: Iterable[NodeHeight]) -> list[Line]:
+        outcome = self._outcome
+        if outcome is None:
+            return [(("Sending, and waiting for the next block...", "dim"),)]
+        if isinstance(outcome, BevelError):
+            return [canvas.fit(canvas.sign("failed"), outcome.message)]
+        lines: list[Line] = []
+        if outcome.block is not None:
+            spans = [(clean(f"Sent in {outcome.cluster}. Block {outcome.block} is in"), "")]
+            for cluster, (arrived, nodes) in ledger_explorer.count_arrivals(
+                heights, outcome.channel, outcome.block
+            ).items():
+                state = "ok" if arrived else "running"
+                spans += [(f"  {glyph(state)} {cluster}", style(state)), (f" {arrived}/{nodes} nodes", "dim")]
+            lines += wrap(canvas, *spans)
+        facts = [f"result: {ledger_explorer.format_json_value(outcome.result)}"] if outcome.result is not None else []
+        facts += [f"event: {event.name}" for event in outcome.events]
+        lines += [canvas.fit(clean("  ".join(facts)))] if facts else []
+        return lines + (wrap(canvas, (clean(outcome.note), "yellow")) if outcome.note else [])
+
+
+def _is_query(call: ContractCall, known: Sequence[Contract]) -> bool:
+    functions = (function for each in known if each.name == call.contract.lower() for function in each.functions)
+    return any(function.name == call.function and function.is_read_only for function in functions)
+
+
+def _describe_contracts(known: Sequence[Contract]) -> str:
+    if not known:
+        return "This network has no contract yet. To deploy yours, run:\n  bevel-tui contract deploy PATH"
+    lines = ["You can call:"]
+    for contract in known:
+        calls = [" ".join([each.name, *(f"<{text}>" for text in each.parameters)]) for each in contract.functions]
+        lines += [clean(f"  {contract.name} {call}") for call in calls or ["<function> <argument>..."]]
+    return "\n".join(lines)
+
+
+def _find_fault(answers: list[str]) -> str | None:
+    try:
+        words = shlex.split(answers[0])
+    except ValueError:
+        return "Close the quotation marks."
+    return "Type a contract and a function." if words and not (len(words) > 1 and words[0] and words[1]) else None

@@ -30,6 +30,11 @@ _ERROR = re.compile(
 _WARNING = re.compile(r"""\b(WARN|WARNING)\b|level"?[=:] ?"?warn|\b[Ww]arning: """)
 
 
+def _split_time(line: str) -> tuple[str, str]:
+    stamp = _TIME.match(line)
+    return (stamp[1] + stamp[3], line[stamp.end() :]) if stamp else ("", line)
+
+
 def _find_level(line: str) -> tuple[str, re.Match[str]] | None:
     for pattern, colour in ((_ERROR, "red"), (_WARNING, "yellow")):
         if level := pattern.search(line):
@@ -46,9 +51,8 @@ def mark_level(text: Text) -> None:
 
 def draw_message(line: str, canvas: Canvas) -> list[Line]:
     """A line of a log for a narrow pane: the time of the API server, a sign for its level, and only its message."""
-    stamp = _TIME.match(line)
-    text = line[stamp.end() :] if stamp else line
-    time = time_of_day(datetime.fromisoformat(stamp[1] + stamp[3]).timestamp(), None) if stamp else ""
+    stamp, text = _split_time(line)
+    time = time_of_day(datetime.fromisoformat(stamp).timestamp(), None) if stamp else ""
     level = _find_level(text)
     state = "" if level is None else "failed" if level[0] == "red" else "warning"
     message = (f"{glyph(state)} " if state else "") + extract_message(text[:_MESSAGE_LENGTH])
@@ -99,8 +103,7 @@ class LogBox(Log):
 
     def receive(self, source: tuple[str, str], line: str) -> None:
         """Add a line, which may begin with the time of the API server."""
-        stamp = _TIME.match(line)
-        time, text = (f"{stamp.group(1)}{stamp.group(3)}", line[stamp.end() :]) if stamp else ("", line)
+        time, text = _split_time(line)
         entry = LogEntry(source, time, clean(text))
         if not self._entries:
             self.clear()

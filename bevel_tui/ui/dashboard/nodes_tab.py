@@ -64,7 +64,7 @@ class NodesTab(Horizontal):
 
     def draw(self) -> None:
         source, table = self._source, self.query_one(Table)
-        if source.snapshot is None or source.overview is None:
+        if source.snapshot is None:
             return
         rows = list_node_rows(source.snapshot, source.overview, source.diagnosis)
         self.rows = {row.key: row for row in rows if source.states[row.organization.place.network].has_nodes}
@@ -84,9 +84,8 @@ class NodesTab(Horizontal):
         name.stylize(style(state), 0, 1)
 
         def figure(value: object, width: int, kind: str = "") -> Text:
-            return (
-                plain_cell(f"{'-':>{width}}", "dim") if value in (None, "") else plain_cell(f"{value:>{width}}", kind)
-            )
+            text, kind = ("-", "dim") if value in (None, "") else (value, kind)
+            return plain_cell(f"{text:>{width}}", kind)
 
         return {
             _NAME: name,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
+import itertools
 from functools import partial
 from typing import ClassVar
 
@@ -18,7 +18,7 @@ from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.base_screen import SourceScreen
+from bevel_tui.ui.dashboard.base_screen import ACT, SourceScreen
 from bevel_tui.ui.dashboard.log_box import LogBox
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, Tab
 from bevel_tui.ui.help import with_help
@@ -41,6 +41,7 @@ OBJECTS = frozenset(
     }
 )  # fmt: skip
 _TABS: tuple[Tab, ...] = ("yaml", "events", "logs")
+_YAML_HELP = "The current state of the object in the cluster. Secret values are hidden."
 
 
 class ObjectScreen(SourceScreen):
@@ -48,7 +49,7 @@ class ObjectScreen(SourceScreen):
 
     heading = "Object"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm"),
+        ACT,
         Binding("Y", "tab('yaml')", "YAML", id="dashboard.yaml"),
         Binding("d,e", "tab('events')", "Describe", id="dashboard.events", tooltip="Show state and events"),
         Binding("l", "tab('logs')", "Logs", id="dashboard.logs"),
@@ -58,11 +59,9 @@ class ObjectScreen(SourceScreen):
         Binding("K", "container", "Container", id="logs.container", tooltip="Choose the container to show logs for"),
     ]
 
-    def __init__(
-        self, source: SnapshotSource, cluster: str, kind: str, namespace: str | None, name: str, *, tab: Tab = "yaml"
-    ) -> None:
+    def __init__(self, source: SnapshotSource, subject: ScreenSubject, *, tab: Tab = "yaml") -> None:
         super().__init__(source)
-        self.subject = ScreenSubject(cluster, kind, namespace, name)
+        self.subject = subject
         self.previous = False
         self._tab: Tab = tab
         self._yaml = "Reading..."
@@ -72,9 +71,7 @@ class ObjectScreen(SourceScreen):
 
     def body(self) -> ComposeResult:
         with TabbedBox(id="below", classes="panel"), ContentSwitcher(id="tabs", initial="yaml"):
-            yield with_help(
-                Lines(id="yaml"), "The current state of the object in the cluster. Secret values are hidden."
-            )
+            yield with_help(Lines(id="yaml"), _YAML_HELP)
             yield with_help(Lines(id="events"), "Conditions, containers and events. Clusters keep events for an hour.")
             yield with_help(LogBox(id="log"), "Live logs from all containers. / filters them.")
 
@@ -115,7 +112,8 @@ class ObjectScreen(SourceScreen):
         log_sources = find_containers(snapshot, self.subject)
         if self.subject.kind == "Job" and not log_sources and self._recorded is None:
             self._recorded = find_recorded(snapshot, self.subject.cluster, self.subject.namespace, self.subject.name)
-            self._show_recorded_log()
+            if self._recorded is not None:
+                self._show_recorded_log(self._recorded)
         if log_sources != self._followed:
             self._followed = log_sources
             self._restart_logs()
@@ -127,15 +125,12 @@ class ObjectScreen(SourceScreen):
     def _has_logs(self) -> bool:
         return bool(self._followed) or self._recorded is not None
 
-    def _show_recorded_log(self) -> None:
+    def _show_recorded_log(self, event: FindingRaised) -> None:
         """Show what a deployment has recorded of a Job whose pod was deleted."""
-        if self._recorded is None:
-            return
-        log, source = self.query_one("#log", LogBox), (self.subject.name, "recorded")
+        log, source, time = self.query_one(LogBox), (self.subject.name, "recorded"), time_of_day(event.time, None)
         log.restart()
-        time = time_of_day(self._recorded.time, None)
         log.receive(source, f"(The pod was deleted. These lines were recorded during a deployment at {time}.)")
-        for line in self._recorded.finding.evidence[1:]:
+        for line in event.finding.evidence[1:]:
             log.receive(source, line)
 
     def _restart_logs(self) -> None:
@@ -157,8 +152,11 @@ class ObjectScreen(SourceScreen):
                 for line in await watch.logs(*place, previous=True, tail=1000, timestamps=True):
                     log.receive(source, line)
                 return
-            async for line in _pause_between_bursts(watch.follow(*place, tail=200, timestamps=True)):
+            count = itertools.count(1)
+            async for line in watch.follow(*place, tail=200, timestamps=True):
                 log.receive(source, line)
+                if next(count) % 50 == 0:  # keys get a turn: a container may write thousands of lines at once
+                    await asyncio.sleep(0.01)
         except BevelError as error:
             log.receive(source, f"({error.message})")
 
@@ -202,9 +200,8 @@ class ObjectScreen(SourceScreen):
 
     def action_tab(self, name: Tab) -> None:
         if name == "logs" and not self._has_logs:
-            pod_text = (
-                "This Job's pod was deleted, and" if self.subject.kind == "Job" else "This object has no containers;"
-            )
+            is_job = self.subject.kind == "Job"
+            pod_text = "This Job's pod was deleted, and" if is_job else "This object has no containers;"
             self.notify(f"{pod_text} no log was recorded on this machine. Press d to see the events.")
             return
         self.clear_filter()
@@ -225,21 +222,6 @@ class ObjectScreen(SourceScreen):
 
     def selected_subject(self) -> ScreenSubject:
         return self.subject
-
-    def where(self) -> tuple[str, str | None] | None:
-        return self.subject.cluster, self.subject.namespace
-
-
-async def _pause_between_bursts(lines: AsyncIterator[str]) -> AsyncIterator[str]:
-    """Yield log lines, and let the event loop handle keys between bursts: a container may write thousands of lines at
-    once.
-    """
-    count = 0
-    async for line in lines:
-        yield line
-        count += 1
-        if count % 50 == 0:
-            await asyncio.sleep(0.01)
 
 
 def object_yaml(obj: MutableObject) -> str:

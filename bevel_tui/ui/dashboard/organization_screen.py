@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from typing import ClassVar
 
 from rich.text import Text
@@ -68,24 +69,25 @@ class PlaceScreen(SourceScreen):
         branches = []
         for row in rows:
             release = ScreenSubject(self.place.cluster, "Release", row.namespace, row.name or "")
-            names = max((len(f"{obj.kind} {obj.name}") for obj in row.objects), default=0)
-            objects = [
-                (ScreenSubject(self.place.cluster, obj.kind, obj.namespace, obj.name), obj) for obj in row.objects
-            ]
-            below = tuple(
-                OutlineBranch(subject, _object_text(obj, min(names, 60)), subject) for subject, obj in objects
-            )
+            below = tuple(self._list_branches(row.objects))
             label = _release_text(row, several, width)
             label = label if below else Text("  ") + label  # in place of the mark that opens a row
             branches.append(OutlineBranch(release, label, release, below, expanded=row.health.state != "ok"))
         self.query_one("#releases", Outline).fill(branches)
+
+    def _list_branches(self, objects: Sequence[ObjectRow]) -> Iterator[OutlineBranch[ScreenSubject]]:
+        width = min(60, max((len(f"{obj.kind} {obj.name}") for obj in objects), default=0))
+        for obj in objects:
+            subject = ScreenSubject(self.place.cluster, obj.kind, obj.namespace, obj.name)
+            label = _row_text(obj.health.state, f"{obj.kind} {obj.name}", obj.health.note, width)
+            yield OutlineBranch(subject, label, subject)
 
     def on_tree_node_selected(self, event: Tree.NodeSelected) -> None:  # type: ignore[type-arg]
         data = event.node.data
         if event.control.id == "place-findings" and data is not None:
             self.app.push_screen(FindingScreen(self.source, data))
         elif isinstance(data, ScreenSubject) and data.kind in OBJECTS:
-            self.app.push_screen(ObjectScreen(self.source, *data))
+            self.app.push_screen(ObjectScreen(self.source, data))
 
     def selected_subject(self) -> ScreenSubject | None:
         """The selected object. For a release, its first workload; for a finding, its object."""
@@ -132,7 +134,3 @@ def _release_text(row: ReleaseRow, several: bool, width: int) -> Text:
     pods = f" · {workload.kind} {workload.health.note}" if workload is not None else ""
     note = row.health.note + revision + pods
     return _row_text(row.health.state, _release_name(row, several), note, width, bold=True)
-
-
-def _object_text(row: ObjectRow, width: int) -> Text:
-    return _row_text(row.health.state, f"{row.kind} {row.name}", row.health.note, width)

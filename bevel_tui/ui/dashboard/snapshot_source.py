@@ -8,12 +8,11 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterable, Sequence
-from contextlib import AbstractAsyncContextManager
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
-from typing import Literal, Protocol
+from typing import TYPE_CHECKING, Literal, Protocol
 
 from textual.app import App
 
@@ -26,7 +25,6 @@ from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_all
@@ -39,6 +37,9 @@ from bevel_tui.views.network_state import NetworkState, judge_networks, list_unf
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.own_preset import read_verb, use_own_preset
+
+if TYPE_CHECKING:
+    from bevel_tui.operations.watch.watch import Watching
 
 #: the most changes that are remembered
 KEPT = 500
@@ -74,30 +75,6 @@ def is_fix(action: Action, finding: Finding) -> bool:
     return action.kind != "rerun-checks"
 
 
-class Watch(Protocol):
-    """The methods of `api.watch` that the dashboard needs."""
-
-    def snapshots(self) -> AsyncIterator[Snapshot]: ...
-    def networks(self) -> tuple[Network, ...]: ...
-    async def probe(self, network: str | None = None) -> None: ...
-    async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> MutableObject | None: ...
-    async def read_pod_metrics(self, cluster: str, namespace: str) -> Sequence[Object]: ...
-    async def logs(
-        self,
-        cluster: str,
-        namespace: str,
-        pod: str,
-        container: str,
-        *,
-        previous: bool = False,
-        tail: int = 200,
-        timestamps: bool = False,
-    ) -> tuple[str, ...]: ...
-    def follow(
-        self, cluster: str, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
-    ) -> AsyncGenerator[str, None]: ...
-
-
 class Navigator(Protocol):
     """Opens screens of the dashboard for other ones, which do not import them."""
 
@@ -113,7 +90,7 @@ class SnapshotSource:
 
     def __init__(
         self,
-        watch: AbstractAsyncContextManager[Watch],
+        watch: Watching,
         *,
         kubeconfig: str | None = None,
         readonly: bool = False,
@@ -140,13 +117,13 @@ class SnapshotSource:
         self.retry: Retry | None = None
         self.snapshot: Snapshot | None = None
         self.diagnosis = Diagnosis()
-        self.overview: Overview | None = None
+        self.overview = Overview()
         self.states: dict[str, NetworkState] = {}
         self.timeline: deque[ChangeEntry] = deque(maxlen=KEPT)
         self.usage = UsageHistory()
         self.revision = self.usage_revision = 0
         self.problem: BevelError | None = None
-        self.watch: Watch | None = None
+        self.watch: Watching | None = None
         #: results of pods that the user has started
         self._pod_checks: tuple[CheckResult, ...] = ()
         self._checked_at: float | None = None
@@ -164,10 +141,9 @@ class SnapshotSource:
             await asyncio.to_thread(api.prepare)
             async with self._entering as watch:
                 self.watch = watch
-                async for observed_snapshot in watch.snapshots():
-                    snapshot = self._with_pod_checks(observed_snapshot)
+                async for observed in watch.snapshots():
                     # the first diagnosis of a large network takes a second or two: handle keys first
-                    snapshot, diagnosis = await asyncio.to_thread(self._diagnose, snapshot)
+                    snapshot, diagnosis = await asyncio.to_thread(self._diagnose, self._with_pod_checks(observed))
                     if self._preset is not None:
                         self.has_undeployed_edits = await asyncio.to_thread(self._compare_preset, watch.networks())
                     self._store_snapshot(snapshot, diagnosis)
@@ -178,7 +154,7 @@ class SnapshotSource:
     async def follow_usage(self) -> None:
         """Read CPU and memory until cancelled. The metrics API cannot be watched."""
         await self._has_snapshot.wait()
-        while self.watch is not None and self.overview is not None:
+        while self.watch is not None:
             places = [row.place for cluster in self.overview.clusters for row in cluster.organizations]
             keys = [(place.cluster, name) for place in places if place.organization for name in place.namespaces]
             answers = await gather_all(self.watch.read_pod_metrics(*key) for key in keys)

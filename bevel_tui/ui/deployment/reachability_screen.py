@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, ClassVar
+from typing import ClassVar
 
 from textual import on
-from textual.app import ComposeResult
+from textual.app import App, ComposeResult
 from textual.binding import Binding, BindingType
 
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
-from bevel_tui.ui.deployment.session import get_host
+from bevel_tui.ui.deployment.session import Session, get_host
 from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.checks import cells, ledger, ordered
@@ -21,17 +22,13 @@ from bevel_tui.views.deployment.run_drawing import describe_reachability
 from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
-from bevel_tui.views.endpoint_commands import call
+from bevel_tui.views.endpoint_commands import call, draw_connection_help
 from bevel_tui.views.host_table import draw_paths, state_answer
 from bevel_tui.views.problems import draw_problem
-from bevel_tui.views.reachability import draw_connection_help
 from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
-
-if TYPE_CHECKING:
-    from bevel_tui.ui.deployment.session import Session
 
 _REDRAW_EVERY = 0.2
 _COPY = Binding("y", "copy", "Copy", id="reach.copy", tooltip="Copy endpoints, calls or suggested commands")
@@ -48,28 +45,17 @@ def _count_started_nodes(view: RunView, canvas: Canvas) -> list[Line]:
     return wrap(canvas, (f"{started} Then a pod in each cluster repeats the checks.", "dim"))
 
 
-class _SessionScreen(BaseScreen):
-    """A screen about the endpoints of a session."""
-
-    def __init__(self, session: Session) -> None:
-        super().__init__()
-        self.session = session
-
-    def on_mount(self) -> None:
-        self.header.network, self.header.simulated = self.session.network, bool(self.session.view.simulated)
-
-    def action_copy(self) -> None:
-        session = self.session
-        outside = [endpoint for endpoint in session.view.endpoints if endpoint.exposed]
-        texts = {
-            "Addresses": [endpoint.url for endpoint in outside],
-            "Calls": [call(endpoint, session.view.platform, session.loopbacks) for endpoint in outside],
-            "Next commands": [step.command for step in session.next_steps()],
-        }
-        self.app.push_screen(CopyDialog(*((title, "\n".join(lines)) for title, lines in texts.items())))
+def _offer_copies(app: App[int], session: Session) -> None:
+    outside = [endpoint for endpoint in session.view.endpoints if endpoint.exposed]
+    texts = {
+        "Addresses": [endpoint.url for endpoint in outside],
+        "Calls": [call(endpoint, session.view.platform, session.loopbacks) for endpoint in outside],
+        "Next commands": [step.command for step in session.next_steps()],
+    }
+    app.push_screen(CopyDialog(*((title, "\n".join(lines)) for title, lines in texts.items())))
 
 
-class ReachScreen(_SessionScreen):
+class ReachScreen(BaseScreen):
     """Shows the checks of a session while they finish."""
 
     heading = "Reachability"
@@ -90,7 +76,8 @@ class ReachScreen(_SessionScreen):
     ]
 
     def __init__(self, session: Session) -> None:
-        super().__init__(session)
+        super().__init__()
+        self.session = session
         #: the session whose checks are shown: the deployment, or the latest repetition of its checks
         self._checked = session
         self._drawn: tuple[object, ...] = ()
@@ -101,6 +88,7 @@ class ReachScreen(_SessionScreen):
         yield ReachabilityPanel(id="hosts", title="Host names")
 
     def on_mount(self) -> None:
+        self.header.network, self.header.simulated = self.session.network, bool(self.session.view.simulated)
         self.query_one(ReachabilityPanel).focus()
         self.set_interval(_REDRAW_EVERY, self.redraw)
         self.redraw()
@@ -172,6 +160,9 @@ class ReachScreen(_SessionScreen):
         get_host(self.app).sessions.append(self._checked)
         self.redraw()
 
+    def action_copy(self) -> None:
+        _offer_copies(self.app, self.session)
+
     def action_connect(self) -> None:
         self.app.push_screen(EndpointsScreen(self.session))
 
@@ -181,28 +172,26 @@ class ReachScreen(_SessionScreen):
             deployment.watch(self.app)
 
     def commands(self) -> Iterable[PaletteCommand]:
-        yield PaletteCommand(
-            "Show the steps", "The deployment's steps", lambda: get_host(self.app).show_run(self.session)
-        )
+        show_run = get_host(self.app).show_run
+        yield PaletteCommand("Show the steps", "The deployment's steps", lambda: show_run(self.session))
 
 
-class EndpointsScreen(_SessionScreen):
+class EndpointsScreen(TextScreen):
     """The endpoints of a deployed network with example calls, its files, and the next commands."""
 
     heading = "Connect an application"
     BINDINGS: ClassVar[list[BindingType]] = [_COPY]
 
-    def body(self) -> ComposeResult:
-        yield Lines(id="endpoints", classes="panel")
+    def __init__(self, session: Session) -> None:
+        box = Lines(id="endpoints", classes="panel")
+        super().__init__(box, session.network, simulated=bool(session.view.simulated))
+        self.session = session
 
-    def on_mount(self) -> None:
-        self.query_one("#endpoints").focus()
-
-    def on_lines_resized(self) -> None:
-        box, session = self.query_one("#endpoints", Lines), self.session
+    def draw(self, canvas: Canvas) -> list[Line]:
+        session, steps = self.session, self.session.next_steps()
         files = [("preset", session.deployment.preset)] if session.deployment and session.deployment.preset else []
         files += [("report", str(session.report / "report.html"))] if session.report is not None else []
-        steps = session.next_steps()
-        box.show(
-            draw_connection_help(session.view, Canvas(box.room), files=files, steps=steps, loopbacks=session.loopbacks)
-        )
+        return draw_connection_help(session.view, canvas, files=files, steps=steps, loopbacks=session.loopbacks)
+
+    def action_copy(self) -> None:
+        _offer_copies(self.app, self.session)

@@ -5,52 +5,44 @@ The run is a `Session` of the application. This screen reads it up to ten times 
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Iterable
 from datetime import tzinfo
 from functools import partial
 from time import monotonic
-from typing import TYPE_CHECKING, ClassVar
+from typing import ClassVar
 
-from textual.app import App, ComposeResult
+from textual import work
+from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container, Vertical
+from textual.screen import Screen
 
 from bevel_tui.api.contracts import has_contracts
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.base import BaseScreen, close_screens_above
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
-from bevel_tui.ui.deployment.session import Deployment, get_host
+from bevel_tui.ui.deployment.session import Deployment, Session, get_host
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import DialogButton, ask_minutes, offer_answers
+from bevel_tui.ui.widgets.dialog import DialogButton, ask_minutes, notify_errors, offer_answers
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
-from bevel_tui.views.deployment import run_panels
+from bevel_tui.views.deployment import run_panels, run_problems
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.deployment.run_problems import (
-    list_failed_checks,
-    list_open_domains,
-    list_record_texts,
-    list_run_problems,
-    write_sandbox_update,
-)
+from bevel_tui.views.deployment.run_problems import list_open_domains, write_sandbox_update
 from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
 from bevel_tui.views.deployment.run_topics import name_place
 from bevel_tui.views.endpoint_commands import call
-from bevel_tui.views.problems import format_error, format_problem
+from bevel_tui.views.problems import format_problem
 from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
-
-if TYPE_CHECKING:
-    from bevel_tui.records.problem import Problem
-    from bevel_tui.ui.deployment.session import Session
 
 #: seconds between two drawings of the run
 REDRAW_EVERY = 0.1
@@ -168,9 +160,8 @@ class DeployScreen(BaseScreen):
         self.redraw()
 
     def on_screen_resume(self) -> None:
-        self._drawn = ()
         self._rest = 0.0
-        self.redraw()
+        self.on_lines_resized()
 
     def on_lines_resized(self) -> None:
         self._drawn = ()
@@ -205,8 +196,7 @@ class DeployScreen(BaseScreen):
             return
         self._drawn = state
         tree.show_run(view, current_time)
-        header = self.header
-        header.network, header.simulated = self.session.network, bool(view.simulated)
+        self.header.network, self.header.simulated = self.session.network, bool(view.simulated)
         progress = self.query_one("#progress", Lines)
         purges = self.session.deployment is not None and self.session.deployment.options.purge_data
         canvas = Canvas(max(20, self.app.size.width - 2))
@@ -247,7 +237,7 @@ class DeployScreen(BaseScreen):
         view, needs = self.session.view, self.query_one("#needs", Lines)
         width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
         canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
-        problems = run_panels.draw_needs(view, canvas, get_host(self.app).clock())
+        problems = run_problems.draw_needs(view, canvas, get_host(self.app).clock())
         result = run_panels.draw_result(view, canvas, example=self._write_example_call())
         is_deployed = view.finished is not None and view.finished.outcome == "ok"
         lines = [*result, *problems] if is_deployed else [*problems, *result]
@@ -291,13 +281,10 @@ class DeployScreen(BaseScreen):
         self.session.control.watched = None
         activity = self.query_one("#activity", Lines)
         if activity.region.area:
-            lines = list_activity(
-                view, get_host(self.app).clock(), Canvas(activity.room, activity.content_region.height)
-            )
-            activity.show(lines)
+            canvas = Canvas(activity.room, activity.content_region.height)
+            activity.show(list_activity(view, get_host(self.app).clock(), canvas))
 
     def action_steps(self) -> None:
-        """Switch between the drawing and the tree of steps."""
         self._show_steps(not self._shows_steps)
 
     def _show_steps(self, shows_steps: bool) -> None:
@@ -311,8 +298,7 @@ class DeployScreen(BaseScreen):
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
         """Show the steps of a cluster or an organization."""
         cluster, organization, _ = event.part
-        self._show_steps(True)
-        self.query_one(RunTree).go_to(f"o/{cluster}/{organization}" if organization else f"c/{cluster}")
+        self._go_to(f"o/{cluster}/{organization}" if organization else f"c/{cluster}")
 
     @property
     def _from_wizard(self) -> bool:
@@ -322,11 +308,9 @@ class DeployScreen(BaseScreen):
 
     def _draw_step(self) -> None:
         detail = self.query_one("#detail", TabbedLines)
-        row = self.query_one(RunTree).chosen
-        step = row.step if row is not None else None
+        row, step = self.query_one(RunTree).chosen, self._selected_step()
         names = (row.cluster.name if row else None, step.namespace if step else None)
-        crumbs = tuple(name for name in names if name)
-        self.header.crumbs = crumbs
+        self.header.crumbs = crumbs = tuple(name for name in names if name)
         tab = self._tab if self._tab in _TABS else "step"
         detail.show_tabs(("State", "Events", "Logs"), _TABS.index(tab))
         detail.border_subtitle = clean(name_place(step) if step is not None else crumbs[0] if crumbs else "")
@@ -335,7 +319,6 @@ class DeployScreen(BaseScreen):
         self.session.control.watched = step.id if step is not None and tab == "logs" else None
 
     def _detail_lines(self, step: StepView | None, tab: str, canvas: Canvas) -> list[Line]:
-        view, current_time = self.session.view, get_host(self.app).clock()
         if step is None:
             row = self.query_one(RunTree).chosen
             return run_panels.describe_cluster(row.cluster, canvas) if row is not None else []
@@ -343,9 +326,8 @@ class DeployScreen(BaseScreen):
             return run_panels.history(step, canvas, self._zone) or [(("No events yet.", "dim"),)]
         if tab == "logs":
             return run_panels.logs(step, canvas, self._zone) or [(("No logs yet.", "dim"),)]
-        return run_panels.describe_step(
-            view, step, current_time, canvas, self._zone, problems=not self.query_one("#needs").region.area
-        )
+        now, has_needs = get_host(self.app).clock(), bool(self.query_one("#needs").region.area)
+        return run_panels.describe_step(self.session.view, step, now, canvas, self._zone, problems=not has_needs)
 
     def on_run_tree_chosen(self) -> None:
         if self._shows_steps:
@@ -389,7 +371,7 @@ class DeployScreen(BaseScreen):
         session = self.session
         if action == "send":
             return session.deployed is not None and has_contracts(session.deployed[0])
-        if action == "watch" and get_host(self.app).find_dashboard() is not None:
+        if action == "watch" and self._find_dashboard() is not None:
             return True
         is_offered = action in ("practise", "watch") and bool(getattr(session.deployment, action, None))
         return is_offered and session.has_succeeded
@@ -424,13 +406,12 @@ class DeployScreen(BaseScreen):
         ask_minutes(self.app, f"More time for {subject}.{advice}", extend, self.session.ended)
 
     def action_cancel(self) -> None:
-        control, view = self.session.control, self.session.view
+        control, view, stop_now = self.session.control, self.session.view, self.session.stop_now
         text = "Running steps finish first."
+        roll_back = partial(control.stop, rollback=True)
         answers = [
             DialogButton("k", "Stop and keep everything; the next run resumes", control.stop),
-            DialogButton(
-                "r", "Stop and remove what this run created", partial(control.stop, rollback=True), danger=True
-            ),
+            DialogButton("r", "Stop and remove what this run created", roll_back, danger=True),
         ]
         if view.command == "destroy":
             answers = [DialogButton("k", "Stop; the next run removes the rest", control.stop)]
@@ -438,19 +419,17 @@ class DeployScreen(BaseScreen):
             answers, text = [], "The run is already stopping."
         elif view.held:
             answers.insert(0, DialogButton("e", "End the run and mark it as failed", control.finish))
-        now = DialogButton(
-            "n", "Stop within two seconds, without waiting for steps", self.session.stop_now, danger=True
-        )
+        now = DialogButton("n", "Stop within two seconds, without waiting for steps", stop_now, danger=True)
         offer_answers(self.app, "Cancel the run?", text, *answers, now, until=self.session.ended)
 
     # ------------------------------------------------------------ copying
 
     def _list_problems(self) -> list[Problem]:
         view = self.session.view
-        return [*list_run_problems(view), *(problem for _, problem in list_failed_checks(view))]
+        return run_problems.list_run_problems(view) + [problem for _, problem in run_problems.list_failed_checks(view)]
 
     def action_copy(self) -> None:
-        texts = list_record_texts(list_open_domains(self.session.view))
+        texts = run_problems.list_record_texts(list_open_domains(self.session.view))
         if update := write_sandbox_update(self.session.view):
             texts.insert(0, ("Command that creates the records in the sandbox", update))
         if example := self._write_example_call():
@@ -460,25 +439,25 @@ class DeployScreen(BaseScreen):
         if texts:
             self.app.push_screen(CopyDialog(*texts))
 
-    def action_practise(self) -> None:
+    @work(exclusive=True)
+    async def action_practise(self) -> None:
         """Break something in the simulated clusters."""
         deployment = self.session.deployment
         if deployment is not None and deployment.practise is not None:
-            self.run_worker(self._run_practice(deployment.practise), name="practise", exclusive=True)
+            with notify_errors(self.app):
+                await deployment.practise(self.app)
+                self.session.is_past = True
 
-    async def _run_practice(self, practise: Callable[[App[int]], Awaitable[None]]) -> None:
-        try:
-            await practise(self.app)
-            self.session.is_past = True
-        except BevelError as error:
-            self.notify(format_error(error), severity="error")
+    def _find_dashboard(self) -> Screen[None] | None:
+        screens = reversed(self.app.screen_stack)
+        return next((screen for screen in screens if getattr(screen, "heading", "") == "Dashboard"), None)
 
     def action_watch(self) -> None:
         """Return to the dashboard from which the run began, or else open one."""
-        host, deployment = get_host(self.app), self.session.deployment
+        deployment = self.session.deployment
         self.session.is_past = True
-        if (dashboard := host.find_dashboard()) is not None:
-            host.return_to(dashboard)
+        if (dashboard := self._find_dashboard()) is not None:
+            close_screens_above(self.app, dashboard)
         elif deployment is not None and deployment.watch is not None:
             deployment.watch(self.app)
 
@@ -497,15 +476,14 @@ class DeployScreen(BaseScreen):
             yield PaletteCommand(title, "panel", partial(self.action_tab, tab))
         for step in self.session.view.steps.values():
             words = f"{step.cluster} {step.namespace or ''} {step.state}"
-            yield PaletteCommand(step.label, words, partial(self._go_to, step))
+            yield PaletteCommand(step.label, words, partial(self._go_to, f"s/{step.id}"))
 
     def commands(self) -> Iterable[PaletteCommand]:
         """Palette commands that select a step by its name."""
         for step in self.session.view.steps.values():
-            yield PaletteCommand(
-                f"Go to {step.cluster}/{step.label}", f"{step.kind}, {step.state}", partial(self._go_to, step)
-            )
+            title = f"Go to {step.cluster}/{step.label}"
+            yield PaletteCommand(title, f"{step.kind}, {step.state}", partial(self._go_to, f"s/{step.id}"))
 
-    def _go_to(self, step: StepView) -> None:
+    def _go_to(self, row_key: str) -> None:
         self._show_steps(True)
-        self.query_one(RunTree).go_to(f"s/{step.id}")
+        self.query_one(RunTree).go_to(row_key)

@@ -96,14 +96,11 @@ class RunTree(Lines):
         if self._key is not None and (self.chosen is None or self.chosen.key != self._key):
             self._cursor = next((i for i, row in enumerate(self._rows) if row.key == self._key), self._cursor)
         self._cursor = max(0, min(self._cursor, len(self._rows) - 1))
-        size = Size(self.size.width, len(self._rows))
-        if size != self.virtual_size:
-            self.virtual_size = size
+        self.virtual_size = Size(self.size.width, len(self._rows))
         self._announce_choice()
 
     def _announce_choice(self) -> None:
-        row = self.chosen
-        key = row.key if row is not None else None
+        key = self.chosen.key if self.chosen is not None else None
         if key != self._key:
             self._key = key
             self.post_message(self.Chosen())
@@ -192,10 +189,7 @@ class RunTree(Lines):
     def on_click(self, event: events.Click) -> None:
         """Select the clicked row. A click on its mark, or a second click, opens or closes it."""
         offset = event.get_content_offset(self)
-        if offset is None:
-            return
-        number = offset.y + self.scroll_offset.y
-        if not 0 <= number < len(self._rows):
+        if offset is None or not 0 <= (number := offset.y + self.scroll_offset.y) < len(self._rows):
             return
         self.following = False
         self._put_cursor(number)

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import itertools
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, aclosing, suppress
 from functools import partial
@@ -32,7 +33,6 @@ from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:
     from textual.app import App
-    from textual.screen import Screen
 
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.stop_pause_retry import RunControl
@@ -73,9 +73,7 @@ class Deployment:
     def session(self, clock: Callable[[], float]) -> Session:
         """Start the run."""
         used: list[tuple[Network, RunOptions]] = []
-        return Session(
-            lambda control, stack: self.events(control, stack, used), clock=clock, deployment=self, used=used
-        )
+        return Session(partial(self.events, used=used), clock=clock, deployment=self, used=used)
 
     async def events(
         self, control: RunControl, stack: AsyncExitStack, used: list[tuple[Network, RunOptions]]
@@ -239,16 +237,14 @@ class Session:
         self.loopbacks = find_loopbacks(finished.endpoints, gateways, routes)
 
     async def _apply_events(self, events: AsyncIterator[AnyEvent]) -> None:
-        code, remedy = ExitCode.FAILED, None
-        message = "the run ended without a result"
+        code, message, remedy = ExitCode.FAILED, "the run ended without a result", None
         try:
-            count = 0
+            count = itertools.count(1)
             async for event in events:
                 if event.type == "run-finished" and event.endpoints and self.view.simulated and self._used:
                     await self._read_loopbacks(event)
                 self.view.apply(event)
-                count += 1
-                if count % _BATCH == 0:
+                if next(count) % _BATCH == 0:
                     await asyncio.sleep(0)
         except BevelError as error:
             code, message, remedy = error.exit_code, "\n".join((error.message, *error.details)), error.remedy
@@ -284,12 +280,6 @@ class RunHost(Protocol):
 
     def show_run(self, session: Session) -> None:
         """Show the deployment screen of a run: the open one if it exists, else a new one."""
-
-    def find_dashboard(self) -> Screen[None] | None:
-        """The newest of the open dashboards."""
-
-    def return_to(self, screen: Screen[None]) -> None:
-        """Close the screens above this one."""
 
     def offer_transaction(self, session: Session) -> None:
         """Show the ledger that a run has deployed, with the question for a transaction."""

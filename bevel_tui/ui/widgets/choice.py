@@ -23,8 +23,7 @@ from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
 from bevel_tui.network.wizard.labels import Label
-from bevel_tui.ui.widgets.dialog import show_dialog
-from bevel_tui.ui.widgets.key_links import link_keys
+from bevel_tui.ui.widgets.dialog import link_keys, show_dialog
 from bevel_tui.ui.widgets.options import DescribedOptions
 
 #: cells for the label of a value, so that the help of all choices of a step begins in one column
@@ -68,7 +67,7 @@ class Choice(Widget, can_focus=True):
         choices: Sequence[str],
         value: str,
         *,
-        describe: Callable[[str], Label] = Label,
+        describe: Callable[[str], Label],
         optional: bool = False,
         id: str | None = None,
     ) -> None:
@@ -94,9 +93,8 @@ class Choice(Widget, can_focus=True):
             title = f" {self.describe(choice).title}"
             self._spans.append((line.cell_length, line.cell_length + 1 + cell_len(title), choice))
             if choice == self.value:
-                line += Content.assemble(
-                    ("●", chosen_style if self.has_focus else "bold $primary"), (title, chosen_style), "  "
-                )
+                mark = ("●", chosen_style if self.has_focus else "bold $primary")
+                line += Content.assemble(mark, (title, chosen_style), "  ")
             else:
                 line += Content.assemble(("○", "$text-muted"), title, "  ")
         if line.cell_length - 2 <= self.size.width:
@@ -134,14 +132,12 @@ class Choice(Widget, can_focus=True):
     def action_clear(self) -> None:
         """Remove the answer, so that the default applies."""
         if self._optional and self.value:
-            self.value = ""
-            self.refresh()
+            self.show("")
             self.post_message(self.Changed(self, None))
 
     def _choose_value(self, value: str) -> None:
         if value != self.value:
-            self.value = value
-            self.refresh()
+            self.show(value)
             self.post_message(self.Changed(self, value))
 
 
@@ -246,14 +242,12 @@ class ChoiceList(ModalScreen[str | None]):
         self._choices, self._value, self._heading = tuple(choices), value, title
 
     def compose(self) -> ComposeResult:
-        with VerticalScroll(classes="dialog", can_focus=False):
-            yield DescribedOptions(
-                *(Option(Content(self._describe(choice).title)) for choice in self._choices), compact=True
-            )
+        with VerticalScroll(classes="dialog", can_focus=False) as box:
+            box.border_title, box.border_subtitle = Content(self._heading), link_keys(("escape", "Back"))
+            options = (Option(Content(self._describe(choice).title)) for choice in self._choices)
+            yield DescribedOptions(*options, compact=True)
 
     def on_mount(self) -> None:
-        self.query_one(".dialog").border_title = Content(self._heading)
-        self.query_one(".dialog").border_subtitle = link_keys(("escape", "Back"))
         options = self.query_one(OptionList)
         options.highlighted = self._choices.index(self._value) if self._value in self._choices else 0
         options.focus()

@@ -15,7 +15,7 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.key_links import link_keys
+from bevel_tui.ui.widgets.dialog import link_keys
 from bevel_tui.ui.widgets.options import DescribedOptions
 
 
@@ -33,16 +33,15 @@ class CopyDialog(ModalScreen[None]):
         self._texts = texts
 
     def compose(self) -> ComposeResult:
-        with Vertical(id="copying", classes="dialog"):
+        with Vertical(id="copying", classes="dialog") as box:
+            box.border_title = "Copy"
+            box.border_subtitle = link_keys(("enter", "Copy"), ("s", "Save to a file"), ("escape", "Close"))
             options = (Option(title) for title, _ in self._texts)
             yield with_help(DescribedOptions(*options, id="copy-what"), "Press Enter to copy the text.")
             with VerticalScroll(id="copy-box", can_focus=False):
                 yield Static(id="copy-text")
 
     def on_mount(self) -> None:
-        box = self.query_one("#copying")
-        box.border_title = "Copy"
-        box.border_subtitle = link_keys(("enter", "Copy"), ("s", "Save to a file"), ("escape", "Close"))
         self.query_one(OptionList).focus()
         self.query_one(OptionList).highlighted = 0
 
@@ -59,8 +58,7 @@ class CopyDialog(ModalScreen[None]):
 
     def action_save(self) -> None:
         """Save the text to the current folder, for terminals that refuse OSC 52."""
-        number = self.query_one(OptionList).highlighted or 0
-        title, text = self._texts[number]
+        title, text = self._texts[self.query_one(OptionList).highlighted or 0]
         path = Path(f"{re.sub(r'[^A-Za-z0-9.-]+', '-', title).strip('-')}.txt")
         try:
             path.write_text(text + "\n", encoding="utf-8")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
-from typing import Any, ClassVar, NamedTuple, TypeVar
+from typing import ClassVar, NamedTuple, TypeVar
 
 from textual import events
 from textual.app import App, ComposeResult
@@ -13,13 +13,14 @@ from textual.binding import Binding, BindingType
 from textual.containers import HorizontalGroup, Vertical, VerticalScroll
 from textual.content import Content
 from textual.screen import ModalScreen
+from textual.style import Style
 from textual.widgets import Button, Input, Static
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.ui.widgets.key_links import link_keys
 from bevel_tui.views.problems import format_error
 
 Result = TypeVar("Result")
+_NAMES = {"escape": "esc", "pagedown": "page down"}
 _Until = Callable[[], Awaitable[object]]
 
 
@@ -32,7 +33,7 @@ class DialogButton(NamedTuple):
     danger: bool = False
 
 
-NOT_NOW = DialogButton("n", "Not now")
+NOT_NOW, CLOSE = DialogButton("n", "Not now"), DialogButton("c", "Close")
 
 
 class _TextDialog(ModalScreen[Result | None]):
@@ -137,7 +138,7 @@ def ask_minutes(app: App[int], text: str, then: Callable[[int], object], until: 
 
 
 @contextmanager
-def show_waiting(app: App[Any], text: str) -> Iterator[None]:
+def show_waiting(app: App[int], text: str) -> Iterator[None]:
     """Show a message for as long as the block runs."""
     app.notify(text, timeout=3600)
     try:
@@ -153,6 +154,15 @@ def show_errors(app: App[int]) -> Iterator[None]:
         yield
     except BevelError as error:
         show_error(app, error)
+
+
+@contextmanager
+def notify_errors(app: App[int], title: str = "") -> Iterator[None]:
+    """Like `show_errors`, with a message that needs no answer."""
+    try:
+        yield
+    except BevelError as error:
+        app.notify(format_error(error), title=title, severity="error")
 
 
 def show_error(app: App[int], error: BevelError) -> None:
@@ -226,6 +236,23 @@ def ask_consent(title: str, text: str | Content, names: Sequence[str], *, verb: 
     def find_fault(answers: list[str]) -> str | None:
         return None if set(answers[0].replace(",", " ").split()) == set(names) else f"Type exactly: {wanted}"
 
-    return QuestionDialog(
-        title, text, [DialogQuestion(f'Type "{wanted}" to confirm')], verb=verb, find_fault=find_fault
+    question = DialogQuestion(f'Type "{wanted}" to confirm')
+    return QuestionDialog(title, text, [question], verb=verb, find_fault=find_fault)
+
+
+def link_keys(*keys: tuple[str, str]) -> Content:
+    """A line for a border, from pairs of a key and what it does. A click works like the key, so no dialog needs the keyboard."""
+    return Content("   ").join(
+        Content.assemble((_NAMES.get(key, key), "bold $primary"), (f" {action}", "$foreground")).stylize(
+            Style.from_meta({"@click": f"app.press_key({key!r})"})
+        )
+        for key, action in keys
+    )
+
+
+def link_actions(*actions: tuple[str, str]) -> Content:
+    """One line for pairs of an action of the screen and its label. These also work while a text field has the focus."""
+    return Content("   ").join(
+        Content.styled(label, "$primary").stylize(Style.from_meta({"@click": f"screen.{action}"}))
+        for action, label in actions
     )

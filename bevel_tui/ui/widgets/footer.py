@@ -149,9 +149,7 @@ class KeyFooter(Widget):
 
     def on_mouse_down(self, event: events.MouseDown) -> None:
         key = self._key_at(event.x)
-        if key is None:
-            return
-        if key.enabled:
+        if key is not None and key.enabled:
             self.app.simulate_key(key.key)
-        else:
+        elif key is not None:
             self.app.bell()

@@ -7,7 +7,7 @@ depends on another answer, the field follows it until the user gives an answer o
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar
 
@@ -68,12 +68,9 @@ class More(Widget, can_focus=True):
         kind = "bold $block-cursor-foreground on $block-cursor-background" if self.has_focus else "$primary"
         return Content.styled(f"{'▾' if self.opened else '▸'} {label}", kind)
 
+    @on(events.Click)
     def action_more(self) -> None:
-        """Ask the form to show or hide them."""
         self.post_message(self.Toggled())
-
-    def on_click(self) -> None:
-        self.action_more()
 
 
 class TypedField(Input):
@@ -142,7 +139,7 @@ class FieldRow(Widget):
         self._problem: Static | None = None
         self.control: TypedField | Choice
         name = f"field-{field.id}"
-        answer = show_answer(draft, field)
+        answer = draft.show(field)
         if field.question:
             self.control = ListedChoice(field.choices, answer, describe=field.describe, id=name)
         elif field.kind in ("choice", "flag"):
@@ -188,7 +185,7 @@ class FieldRow(Widget):
     def _fill(self, control: TypedField) -> None:
         answer = self.shown()
         example = f"such as {self.field.example}" if self.field.example else _PLACEHOLDERS.get(self.field.kind, "")
-        control.propose("" if answer else show_answer(self._draft, self.field), example)
+        control.propose("" if answer else self._draft.show(self.field), example)
         if not control.has_focus:
             control.put(answer)
 
@@ -201,7 +198,7 @@ class FieldRow(Widget):
     def follow(self) -> None:
         """Show the current answer. Text that the user is typing stays."""
         if isinstance(self.control, Choice):
-            self.control.show(show_answer(self._draft, self.field))
+            self.control.show(self._draft.show(self.field))
         else:
             self._fill(self.control)
 
@@ -233,9 +230,8 @@ class FieldRow(Widget):
             self._show_message(Content.styled(self._explain_choice, "$text-muted"))
         elif self._problem is not None:
             self._problem.display = False
-        self.set_class(
-            first_problem is not None and first_problem.severity == "error", "-wrong", update=self.is_attached
-        )
+        is_wrong = first_problem is not None and first_problem.severity == "error"
+        self.set_class(is_wrong, "-wrong", update=self.is_attached)
         self.refresh()
 
     def _show_message(self, content: Content) -> None:
@@ -246,12 +242,6 @@ class FieldRow(Widget):
             return
         self._problem.update(content)
         self._problem.display = True
-
-
-def show_answer(draft: Draft, field: Field) -> str:
-    """The answer, else the proposal, else the default of the model, as text."""
-    value = draft.get(field.path)
-    return field.show(field.default if value is None else value)
 
 
 def draw_complaint(problem: PresetProblem, place: str = "") -> Content:
@@ -304,15 +294,8 @@ class Form(VerticalScroll, can_focus=False):
     class Completed(Message):
         """The user pressed Enter in the last field."""
 
-    def __init__(
-        self,
-        draft: Draft,
-        groups: Sequence[FieldGroup] = (),
-        *,
-        skip: frozenset[YamlPath] = frozenset(),
-        id: str = "form",
-    ) -> None:
-        super().__init__(id=id)
+    def __init__(self, draft: Draft, groups: Sequence[FieldGroup] = (), *, skip: Collection[YamlPath] = ()) -> None:
+        super().__init__(id="form")
         self._draft = draft
         self._skip = skip
         self._groups = tuple(groups)
@@ -357,7 +340,7 @@ class Form(VerticalScroll, can_focus=False):
 
     async def _rebuild_rows(self) -> None:
         self._shown = self._form_shape()
-        focused = self.screen.focused.id if self.screen.focused is not None and self.is_ancestor_of_focus() else None
+        focused = self.screen.focused.id if self.screen.focused is not None and self.has_focus_within else None
         with self.app.batch_update():
             await self.remove_children()
             await self.mount_all(self._make_widgets())
@@ -366,17 +349,12 @@ class Form(VerticalScroll, can_focus=False):
             for widget in self.query(f"#{focused}"):
                 _resume_typing(widget)
 
-    def is_ancestor_of_focus(self) -> bool:
-        """Whether the focus is in this form."""
-        focused = self.screen.focused
-        return focused is not None and self in focused.ancestors
-
     def _make_widgets(self) -> list[Widget]:
         widgets: list[Widget] = [
             Card(title, *(FieldRow(field, self._draft, self._answer) for field in fields))
             for title, fields in self._deal_cards()
         ]
-        shown = self._skip | self._revealed
+        shown = {*self._skip, *self._revealed}
         hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in shown]
         if hidden or (self._opened and widgets):
             widgets.append(More(len(hidden), self._opened))
@@ -421,9 +399,8 @@ class Form(VerticalScroll, can_focus=False):
         event.stop()
 
     def on_choice_changed(self, event: Choice.Changed) -> None:
-        """Put the choice into the draft."""
         event.stop()
-        self._answer(self._row_of(event.choice), event.value or "")
+        self._answer(event.choice.query_ancestor(FieldRow), event.value or "")
 
     def _answer(self, row: FieldRow, text: str) -> None:
         if isinstance(row.control, TypedField) and text == row.shown():
@@ -435,11 +412,11 @@ class Form(VerticalScroll, can_focus=False):
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
         event.stop()
-        self.go_on(self._row_of(event.input))
+        self.go_on(event.input.query_ancestor(FieldRow))
 
     def on_choice_accepted(self, event: Choice.Accepted) -> None:
         event.stop()
-        self.go_on(self._row_of(event.choice))
+        self.go_on(event.choice.query_ancestor(FieldRow))
 
     def go_on(self, row: FieldRow) -> None:
         """Focus the next field. After the last one, the screen decides."""
@@ -457,15 +434,9 @@ class Form(VerticalScroll, can_focus=False):
     def on_descendant_blur(self, event: events.DescendantBlur) -> None:
         """Check a field when the user leaves it. An empty field shows its proposal again."""
         row = next((node for node in event.widget.ancestors if isinstance(node, FieldRow)), None)
-        if row is not None:
-            if row.field.path not in self._touched and self._draft.find_answer(row.field.path) is None:
-                return
+        if row is not None and self._is_begun(row.field.path):
             row.follow()
             self.judge()
-
-    @staticmethod
-    def _row_of(control: Widget) -> FieldRow:
-        return next(node for node in control.ancestors if isinstance(node, FieldRow))
 
     # ------------------------------------------------------------ judging
 
@@ -479,9 +450,10 @@ class Form(VerticalScroll, can_focus=False):
 
     def _problems_at(self, judgement: Judgement, path: YamlPath) -> list[PresetProblem]:
         problems = sorted(judgement.at(path), key=lambda p: p.severity != "error")
-        if self.strict or path in self._touched or self._draft.find_answer(path) is not None:
-            return problems
-        return [p for p in problems if "missing" not in p.code]
+        return problems if self.strict or self._is_begun(path) else [p for p in problems if "missing" not in p.code]
+
+    def _is_begun(self, path: YamlPath) -> bool:
+        return path in self._touched or self._draft.find_answer(path) is not None
 
     def note(self, path: YamlPath, state: str, words: str) -> None:
         """Show a note below a field until its answer changes."""

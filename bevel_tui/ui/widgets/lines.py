@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar
 
-from rich.cells import cell_len
 from rich.segment import Segment
 from rich.style import Style
 from textual.binding import Binding, BindingType
@@ -22,7 +21,7 @@ from textual.strip import Strip
 from bevel_tui.views.state_labels import Line, strip_styles
 from bevel_tui.views.text_filter import is_match, mark_matches
 
-#: styles of `views.state_labels`, and their component classes
+#: styles of `views.state_labels` and of the cursor, and their component classes
 _CLASSES = {
     "": "lines--plain",
     "dim": "lines--dim",
@@ -31,7 +30,7 @@ _CLASSES = {
     "yellow": "lines--warn",
     "bold red": "lines--bad",
     "bold": "lines--bold",
-    "match": "lines--match",
+    **{name: f"lines--{name}" for name in ("match", "cursor", "cursor-blurred", "cursor-failed")},
 }
 
 
@@ -42,12 +41,7 @@ class Lines(ScrollView, can_focus=True):
         Binding("n", "match(1)", "Next match", show=False, id="lines.next"),
         Binding("N", "match(-1)", "Previous match", show=False, id="lines.previous"),
     ]
-    COMPONENT_CLASSES: ClassVar[set[str]] = {
-        *_CLASSES.values(),
-        "lines--cursor",
-        "lines--cursor-blurred",
-        "lines--cursor-failed",
-    }
+    COMPONENT_CLASSES: ClassVar[set[str]] = set(_CLASSES.values())
     DEFAULT_CSS = """
     Lines { overflow-x: hidden; overflow-y: auto; scrollbar-size-vertical: 1; }
     Lines .lines--plain { color: $foreground; }
@@ -86,12 +80,6 @@ class Lines(ScrollView, can_focus=True):
         """How many lines there are to scroll through."""
         return len(self._shown)
 
-    @property
-    def too_wide(self) -> list[Line]:
-        """Lines that are wider than the widget; there should be none."""
-        room = self.scrollable_content_region.width
-        return [line for line in self._shown if sum(cell_len(text) for text, _ in line) > room]
-
     def show(self, lines: Sequence[Line], about: object = None, *, tail: bool = False) -> None:
         """Show these lines; unchanged lines are not drawn again.
 
@@ -105,9 +93,7 @@ class Lines(ScrollView, can_focus=True):
         if new and not tail:
             self.scroll_home(animate=False)
         self._shown = lines
-        size = Size(self.size.width, len(lines))
-        if size != self.virtual_size:
-            self.virtual_size = size
+        self.virtual_size = Size(self.size.width, len(lines))
         if at_end:
             self.call_after_refresh(self.scroll_end, animate=False)
         self.refresh()
@@ -124,7 +110,7 @@ class Lines(ScrollView, can_focus=True):
 
     def strip(self, line: Line, over: Style | None = None) -> Strip:
         """A line in the theme's colours, as wide as the widget. `over` is added to the style of all its text."""
-        base = self._base_style()
+        base = self.style_of("base")
         segments = [Segment(text, base + self.style_of(kind) + over) for text, kind in line]
         return Strip(segments).adjust_cell_length(self.scrollable_content_region.width, base + over)
 
@@ -164,26 +150,24 @@ class Lines(ScrollView, can_focus=True):
             index = matching.index(self._match) + direction if self._match in matching else 0
             self._go_to_match(matching[index % len(matching)])
 
-    def _base_style(self) -> Style:
-        if "base" not in self._styles_known:  # the lookup goes through all parents, which is too slow for each line
-            self._styles_known["base"] = self.rich_style
-        return self._styles_known["base"]
-
     def style_of(self, kind: str) -> Style:
         """The theme's style for a style of `views.state_labels`."""
+        if kind not in self._styles_known:  # a lookup goes through all parents, which is too slow for each line
+            self._styles_known[kind] = self._look_up_style(kind)
+        return self._styles_known[kind]
+
+    def _look_up_style(self, kind: str) -> Style:
         if kind.startswith("reverse "):
             return self.style_of(kind.removeprefix("reverse ")) + Style(reverse=True, bold=True)
-        if kind not in self._styles_known:
-            component_style = self.get_component_rich_style(_CLASSES.get(kind, "lines--plain"), partial=True)
-            self._styles_known[kind] = self._muted_style() if kind == "dim" else component_style
-        return self._styles_known[kind]
+        if kind == "base":
+            return self.rich_style
+        if kind == "dim":
+            return self._muted_style()
+        return self.get_component_rich_style(_CLASSES.get(kind, "lines--plain"), partial=True)
 
     def choose_cursor_style(self, *, has_failed: bool) -> Style:
         """The colours of the selected row. They replace the row's own, so a failure gets a cursor in its colour."""
-        name = "lines--cursor" + ("-blurred" if not self.has_focus else "-failed" if has_failed else "")
-        if name not in self._styles_known:
-            self._styles_known[name] = self.get_component_rich_style(name, partial=True)
-        return self._styles_known[name]
+        return self.style_of("cursor-blurred" if not self.has_focus else "cursor-failed" if has_failed else "cursor")
 
     def _muted_style(self) -> Style:
         """The theme's muted colour. Most themes define it as a shade of the background."""
@@ -198,6 +182,5 @@ class Lines(ScrollView, can_focus=True):
         """The width has changed, so the lines must be wrapped again."""
 
     def on_resize(self) -> None:
-        """Report the new width."""
         self.post_message(self.Resized())
         self.virtual_size = Size(self.size.width, self.line_count)

@@ -16,7 +16,7 @@ from bevel_tui.views.text_width import Canvas
 
 
 class NetworkMap(Lines):
-    """Shows a `Drawing` in at most the given number of lines. `placeholder` stands in for an empty drawing."""
+    """Shows a `Drawing` in at most the given number of lines."""
 
     help_text = (
         "Select a cluster or an organization with the arrow keys. Enter opens it.\n\n"
@@ -43,9 +43,8 @@ class NetworkMap(Lines):
 
         part: DrawingPart
 
-    def __init__(self, *, placeholder: str = "") -> None:
+    def __init__(self) -> None:
         super().__init__(id="map")
-        self._placeholder = placeholder
         self._drawing, self._most_lines = Drawing(), 1
         self._picture = RenderedDrawing([], {})
         self._chosen: DrawingPart | None = None
@@ -73,11 +72,8 @@ class NetworkMap(Lines):
             return
         self._drawn = (self._drawing, canvas, marked)
         self._picture = self._lay_out(canvas, marked)
-        lines = self._picture.lines
-        if not lines and self._placeholder:
-            lines = [canvas.fit((self._placeholder.center(canvas.width), "dim"))]
-        self._take_height(len(lines))
-        self.show(lines)
+        self._take_height(len(self._picture.lines))
+        self.show(self._picture.lines)
 
     def _make_canvas(self) -> Canvas:
         return Canvas(max(20, (self.outer_size.width or self.app.size.width) - 2), self._most_lines)

@@ -72,11 +72,8 @@ class Outline(Tree[T]):
         return label
 
     def _add_branch(self, parent: TreeNode[T], branch: OutlineBranch[T], open_states: dict[Hashable, bool]) -> None:
-        if branch.below:
-            expanded = open_states.get(branch.key, branch.expanded)
-            node = parent.add(branch.label, branch.data, expand=expanded)
-        else:
-            node = parent.add_leaf(branch.label, branch.data)
+        is_open = bool(branch.below) and open_states.get(branch.key, branch.expanded)
+        node = parent.add(branch.label, branch.data, expand=is_open, allow_expand=bool(branch.below))
         self._keys[node.id] = branch.key
         for lower_branch in branch.below:
             self._add_branch(node, lower_branch, open_states)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 from rich.cells import cell_len
 from textual import events
@@ -17,12 +18,11 @@ from bevel_tui.ui.widgets.lines import Lines
 _START = 3
 
 
+@dataclass
 class TabChosen(Message):
     """A tab was clicked; `index` counts from 0."""
 
-    def __init__(self, panel: Widget, index: int) -> None:
-        super().__init__()
-        self.panel, self.index = panel, index
+    index: int
 
 
 class _Tabs(Widget):
@@ -46,7 +46,7 @@ class _Tabs(Widget):
         for index, title in enumerate(self._titles if event.y == 0 else ()):
             if column <= event.x < column + cell_len(title):
                 event.stop()
-                self.post_message(TabChosen(self, index))
+                self.post_message(TabChosen(index))
                 return
             column += cell_len(title) + 1
 

@@ -57,7 +57,6 @@ class ContextTable(Table):
 class ClustersScreen(StepScreen):
     """A table of contexts, with details and fields of the one under the cursor."""
 
-    heading = "Clusters"
     section_id = "clusters"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("space", "use", "Select", id="clusters.use", tooltip="Select or deselect the cluster under the cursor"),
@@ -114,9 +113,9 @@ class ClustersScreen(StepScreen):
 
     def select_entry(self, root: YamlPath) -> None:
         """Put the cursor on the context of a cluster."""
-        context = self.draft.contexts[int(root[1])]
-        if context in self._context_order():
-            self.table.move_cursor(row=self._context_order().index(context))
+        context, order = self.draft.contexts[int(root[1])], self._context_order()
+        if context in order:
+            self.table.move_cursor(row=order.index(context))
 
     def _fill_table(self, columns: dict[str, int]) -> None:
         table = self.table
@@ -146,8 +145,7 @@ class ClustersScreen(StepScreen):
         return column_widths(room, self.setup.rows.values())
 
     def on_resize(self) -> None:
-        columns = self._choose_columns()
-        if columns != self._widths:
+        if (columns := self._choose_columns()) != self._widths:
             self._fill_table(columns)
         self._show_context()
 
@@ -248,8 +246,7 @@ class ClustersScreen(StepScreen):
         self.table.call_after_refresh(self.table.show_cursor_row)  # the details may have taken the cursor's line
 
     def _cluster_index(self) -> int | None:
-        current = self.current
-        return self.draft.contexts.index(current) if current in self.draft.contexts else None
+        return self.draft.contexts.index(self.current) if self.current in self.draft.contexts else None
 
     def _show_context(self) -> None:
         row = self.setup.rows.get(self.current or "")
@@ -277,7 +274,6 @@ class ClustersScreen(StepScreen):
 
     @on(ContextTable.Ticked)
     async def action_use(self) -> None:
-        """Select or deselect the cluster."""
         current = self.current
         if current is None:
             return
@@ -324,8 +320,7 @@ class ClustersScreen(StepScreen):
         """Require at least one cluster, and valid answers for all selected ones."""
         if not self.draft.clusters:
             return _NONE_SELECTED if self.table.row_count else _PLAIN_NOTHING
-        message = super().complaint()
-        if message:
+        if message := super().complaint():
             self._show_wrong()
         return message
 

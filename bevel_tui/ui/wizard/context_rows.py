@@ -46,9 +46,8 @@ def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tup
         "State": Text(_state_text(row), "yellow" if _find_lack(row) else _STATE_STYLES.get(row.state, grey)),
     }
     facts = {} if is_dead else _context_facts(row)
-    return tuple(
-        cells.get(name) or Text(_cut_text(facts.get(name, ""), width), grey) for name, width in columns.items()
-    )
+    cells |= {name: Text(_cut_text(facts.get(name, ""), columns[name]), grey) for name in columns if name not in cells}
+    return tuple(cells[name] for name in columns)
 
 
 def _state_text(row: SurveyRow) -> str:
@@ -68,14 +67,13 @@ def _find_lack(row: SurveyRow) -> str:
 
 
 def _context_facts(row: SurveyRow) -> dict[str, str]:
+    no_answer = "?" if row.complete and row.state == "reachable" else ""
     return {
         "Version": re.split(r"[-+]", row.version, maxsplit=1)[0],
         "Provider": "simulated" if row.simulated else {"plain": "other"}.get(row.provider or "", row.provider or ""),
         "Nodes": "" if row.nodes is None else f"{row.ready_nodes}/{row.nodes}",
         "Storage": row.storage_class or ("none" if row.storage_classes is not None else ""),
-        "Balancer": {True: "yes", False: "no", None: "?" if row.complete and row.state == "reachable" else ""}[
-            row.load_balancer
-        ],
+        "Balancer": {True: "yes", False: "no", None: no_answer}[row.load_balancer],
         "Rights": _rights_text(row),
         "Installed": _installed_text(row),
     }

@@ -21,12 +21,15 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.step import StepScreen
 
 
+_NO_EDITOR = "This terminal cannot show an editor. Save the preset and edit it elsewhere: the review loads it again."
+
+
 def edit_preset(screen: StepScreen, network: Network) -> None:
     """Open the saved preset with the present answers. Without a saved one, the text is kept for the first save."""
     setup = screen.setup
     if setup.saved is not None:
         path = setup.saved
-        screen.save(lambda: _run_editor(screen, path))
+        screen.action_save(lambda: _run_editor(screen, path))
         return
     with show_errors(screen.app):
         text = setup.file.merge(network)[0] if setup.file is not None else None
@@ -48,9 +51,7 @@ def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirect
         with screen.app.suspend():
             failure = _wait_for_editor(editor, path)
     except SuspendNotSupported:
-        failure = (
-            "This terminal cannot show an editor. Save the preset and edit it elsewhere: the review loads it again."
-        )
+        failure = _NO_EDITOR
     if failure:
         screen.notify(failure, severity="warning")
         answered(None)
@@ -59,9 +60,8 @@ def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirect
         edited = PresetFile.read(path)
     except BevelError as error:
         answers = (again, DialogButton("c", "Continue with my earlier answers"))
-        screen.app.push_screen(
-            Dialog("The preset has errors", "\n".join((error.message, *error.details)), answers), answered
-        )
+        text = "\n".join((error.message, *error.details))
+        screen.app.push_screen(Dialog("The preset has errors", text, answers), answered)
         return
     if folder is None:
         screen.setup.load(edited.network, path)

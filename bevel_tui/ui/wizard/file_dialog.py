@@ -16,7 +16,7 @@ from textual.widgets import Input, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui.ui.typed_path import read_typed_path
-from bevel_tui.ui.widgets.key_links import link_keys
+from bevel_tui.ui.widgets.dialog import link_keys
 from bevel_tui.ui.widgets.options import DescribedOptions, OptionEntry
 
 
@@ -51,7 +51,9 @@ class FileDialog(ModalScreen[Path | None]):
         self._asked: str | None = None
 
     def compose(self) -> ComposeResult:
-        with VerticalScroll(classes="dialog", can_focus=False):
+        with VerticalScroll(classes="dialog", can_focus=False) as box:
+            keys = (("enter", "Save" if self._saving else "Open"), ("tab", "Complete"), ("escape", "Back"))
+            box.border_title, box.border_subtitle = self._heading, link_keys(*keys)
             yield Input(self._path, id="path", compact=True, placeholder="path to a file")
             yield Static("", id="said")
             if self._names:
@@ -59,11 +61,6 @@ class FileDialog(ModalScreen[Path | None]):
                 yield DescribedOptions(*self._options(""), id="examples", compact=True)
 
     def on_mount(self) -> None:
-        box = self.query_one(".dialog")
-        box.border_title = self._heading
-        box.border_subtitle = link_keys(
-            ("enter", "Save" if self._saving else "Open"), ("tab", "Complete"), ("escape", "Back")
-        )
         self.set_focus(self.query_one(Input))
 
     def _options(self, typed: str) -> list[Option]:

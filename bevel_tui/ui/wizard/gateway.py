@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from textual.app import ComposeResult
 from textual.content import Content
 from textual.widgets import Static
@@ -25,14 +23,15 @@ from bevel_tui.ui.wizard.step import StepScreen
 _TYPE: YamlPath = ("gateway", "type")
 _EDITION: YamlPath = ("gateway", "edition")
 _EXISTING = "existing"
+_HELP = "Other clusters and your applications connect to the nodes through the gateway."
 
 
-def _list_editions(gateway: str) -> Iterator[tuple[str, str, str]]:
-    for edition in field(_EDITION).choices if gateway == "ambassador" else ("",):
-        title, sentence = (
-            field(_EDITION).describe(edition) if edition == "edge-stack" else choices.GATEWAYS[gateway][:2]
-        )
-        yield f"{gateway}:{edition}".rstrip(":"), title, sentence
+def _list_editions(gateway: str) -> dict[str, Label]:
+    usual = Label(*choices.GATEWAYS[gateway][:2])
+    if gateway != "ambassador":
+        return {gateway: usual}
+    edition = field(_EDITION)
+    return {f"{gateway}:{name}": edition.describe(name) if name == "edge-stack" else usual for name in edition.choices}
 
 
 class GatewayScreen(StepScreen):
@@ -41,59 +40,51 @@ class GatewayScreen(StepScreen):
     The id of an option is ``GATEWAY``, ``GATEWAY:EDITION`` or ``GATEWAY:existing``.
     """
 
-    heading = "Gateway"
     section_id = "gateway"
 
     def content(self) -> ComposeResult:
-        if self._refusal_reasons().get(self.draft.gateway) is not None:
+        refusals = self._refusal_reasons()
+        if refusals.get(self.draft.gateway) is not None:
             self.draft.set(_TYPE, None)  # the platform does not support the chosen gateway any more
-        groups = self._list_offers()
-        labels = {name: Label(title, sentence) for offers in groups.values() for name, title, sentence in offers}
-        headings = {offers[0][0]: heading for heading, offers in groups.items() if offers}
+        groups = self._list_offers([name for name, reason in refusals.items() if reason is None])
+        labels = {name: label for offers in groups.values() for name, label in offers.items()}
+        headings = {next(iter(offers)): heading for heading, offers in groups.items() if offers}
         options = ListedChoice(
             list(labels), self._chosen_option(), describe=labels.__getitem__, headings=headings, id="gateways"
         )
-        reasons = [
-            f"{choices.GATEWAYS[name].title}: {reason}" for name, reason in self._refusal_reasons().items() if reason
-        ]
-        with_help(
-            options,
-            "\n\n".join(("Other clusters and your applications connect to the nodes through the gateway.", *reasons)),
-        )
+        reasons = [f"{choices.GATEWAYS[name].title}: {reason}" for name, reason in refusals.items() if reason]
+        with_help(options, "\n\n".join((_HELP, *reasons)))
         yield Card(self.section.sentence, options, id="main-question")
-        yield Form(self.draft, self.section.groups(self.draft), skip=frozenset({_TYPE, _EDITION}))
+        yield Form(self.draft, self.section.groups(self.draft), skip=(_TYPE, _EDITION))
         yield Static("", id="ports")
 
     def _refusal_reasons(self) -> dict[str, str | None]:
         count = len({self.draft.get(("organizations", i, "cluster")) for i in range(len(self.draft.organizations))})
         return dict(choices.refusals_by_gateway(self.draft.platform, max(count, 1)))
 
-    def _list_offers(self) -> dict[str, list[tuple[str, str, str]]]:
-        """Id, title and help of each entry, by its heading. If a cluster has a gateway, the existing ones come first."""
-        possible = [name for name, reason in self._refusal_reasons().items() if reason is None]
-        new: list[tuple[str, str, str]] = []
-        existing: list[tuple[str, str, str]] = []
+    def _list_offers(self, possible: list[str]) -> dict[str, dict[str, Label]]:
+        """The options by their headings and ids. If a cluster has a gateway, the existing ones come first."""
+        new: dict[str, Label] = {}
+        existing: dict[str, Label] = {}
         for name in (name for name in possible if name != "none"):
-            about, sentence = choices.GATEWAYS[name], choices.GATEWAYS[name].sentence
+            title, sentence, _ = choices.GATEWAYS[name]
             if GATEWAYS[name].is_installable:
-                new += _list_editions(name)
+                new |= _list_editions(name)
                 sentence = "You enter the name of its Service"
             if found := self._list_found(name):
                 scope = "Found in" if len(found) >= len(self.draft.clusters) else "Only in"
-                existing.insert(0, (f"{name}:{_EXISTING}", about.title, f"{scope} {', '.join(found)}"))
+                existing = {f"{name}:{_EXISTING}": Label(title, f"{scope} {', '.join(found)}"), **existing}
             else:
-                existing.append((f"{name}:{_EXISTING}", about.title, sentence))
+                existing[f"{name}:{_EXISTING}"] = Label(title, sentence)
         groups = {"Install a new one": new, "Use one that your clusters have": existing}
         if any(map(self._list_found, possible)):
             groups = dict(reversed(groups.items()))
-        if "none" in possible:
-            groups["Do without"] = [("none", *choices.GATEWAYS["none"][:2])]
-        return groups
+        return groups | {"Do without": _list_editions("none") if "none" in possible else {}}
 
     def _list_found(self, gateway: str) -> list[str]:
         return [
-            f"{self.draft.get(('clusters', index, 'name'))} ({known.namespace}/{known.service})"
-            for index in range(len(self.draft.clusters))
+            f"{cluster} ({known.namespace}/{known.service})"
+            for index, cluster in enumerate(self.draft.list_names("clusters"))
             if (row := self.draft.facts(index)) is not None
             for known in row.gateways or ()
             if known.kind == gateway
@@ -120,12 +111,10 @@ class GatewayScreen(StepScreen):
     def show_answers(self) -> None:
         """Update the ports."""
         super().show_answers()
-        self.query_one("#ports", Static).update(self._port_notes())
-
-    def _port_notes(self) -> Content:
         network = self.draft.judge().network
         if network is None:
             lines = [f"Open in your firewall: {choices.GATEWAYS[self.draft.gateway].needs or 'nothing'}"]
         else:
             lines = list_firewall_tasks(api.plan(network)) or ["No ports are exposed externally."]
-        return Content("\n").join(Content.assemble(("i ", "bold $primary"), line) for line in lines)
+        notes = (Content.assemble(("i ", "bold $primary"), line) for line in lines)
+        self.query_one("#ports", Static).update(Content("\n").join(notes))

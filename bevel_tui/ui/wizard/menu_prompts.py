@@ -34,16 +34,15 @@ class MenuPrompts(TerminalPrompts):
 
     def text(self, question: str, default: str, validate: Validate) -> str:
         """Ask for a line of text. `validate` stores answers, so it gets only the finished one."""
-        try:
-            return str(
-                questionary.text(question.strip(), default, validate=validate, validate_while_typing=False).unsafe_ask()
-            )
-        except EOFError:
-            raise KeyboardInterrupt from None
+        return str(_ask(questionary.text(question.strip(), default, validate=validate, validate_while_typing=False)))
 
     def confirm(self, question: str, default: bool) -> bool:
         """Ask yes or no."""
-        try:
-            return bool(questionary.confirm(question.strip(), default, auto_enter=False).unsafe_ask())
-        except EOFError:
-            raise KeyboardInterrupt from None
+        return bool(_ask(questionary.confirm(question.strip(), default, auto_enter=False)))
+
+
+def _ask(question: questionary.Question) -> object:
+    try:
+        return question.unsafe_ask()
+    except EOFError:
+        raise KeyboardInterrupt from None

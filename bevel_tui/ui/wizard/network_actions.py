@@ -26,6 +26,7 @@ from bevel_tui.ui.network_keys import MENU
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.dialog import (
+    CLOSE,
     NOT_NOW,
     DialogButton,
     DialogQuestion,
@@ -41,7 +42,7 @@ from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from bevel_tui.views.confirmation_text import targets
-from bevel_tui.views.effects import list_effect_lines
+from bevel_tui.views.effects import list_effect_lines, list_needed_names
 from bevel_tui.views.network_state import RESUME, NetworkState
 from bevel_tui.views.renewal import describe_renewal, list_next_steps
 from bevel_tui.views.state_labels import clean, few, plural, strip_styles
@@ -75,6 +76,7 @@ class NetworkActions:
 
     def __init__(self, app: App[int], setup: Setup, network: Network, *, simulated: bool = False) -> None:
         self._app, self._setup, self._network, self._simulated = app, setup, setup.aim(network), simulated
+        self._name = network.name
 
     def _find_preset(self) -> Path | None:
         """A file of the user that describes exactly what runs."""
@@ -85,7 +87,7 @@ class NetworkActions:
         return None
 
     def _write_command(self, verb: str, *options: str) -> str:
-        return _join_command(self._setup.kubeconfig, verb, self._network.name, *options)
+        return _join_command(self._setup.kubeconfig, verb, self._name, *options)
 
     def _describe_places(self) -> str:
         return ", ".join(f"{name} (context {context})" for name, context in targets(self._network))
@@ -109,7 +111,7 @@ class NetworkActions:
         def load() -> None:
             path = self._find_preset()
             self._setup.begin(api.load(str(path)) if path is not None else self._network, path)
-            self._setup.deployed[self._network.name] = self._network
+            self._setup.deployed[self._name] = self._network
             show()
 
         confirm_discard(self._app, self._setup, load)
@@ -137,13 +139,11 @@ class NetworkActions:
         if len(offered) == 1:
             open_entry(offered[0])
             return
-        answers = (
+        answers = [
             DialogButton(str(n), each.noun.capitalize(), partial(choose_owner, each))
             for n, each in enumerate(offered, 1)
-        )
-        offer_answers(
-            self._app, f"Add to {self._network.name}", "You see the changes before anything is deployed.", *answers
-        )
+        ]
+        offer_answers(self._app, f"Add to {self._name}", "You see the changes before anything is deployed.", *answers)
 
     # ------------------------------------------------------------ renew
 
@@ -158,7 +158,7 @@ class NetworkActions:
             is_valid = answers[0].isascii() and answers[0].isdecimal() and 0 < int(answers[0]) < 100_000
             return None if is_valid else "Type a number of days."
 
-        title = f"Renew certificates of {self._network.name}"
+        title = f"Renew certificates of {self._name}"
         text = "The keys do not change. You see the certificates before they are renewed."
         question = DialogQuestion("Renew those that expire within this number of days", "90")
         dialog = QuestionDialog(title, text, [question], verb="lists them", find_fault=find_fault)
@@ -182,7 +182,7 @@ class NetworkActions:
         else:
             text = others or f"None of your certificates expires within {plural(days, 'day')}."
             again = DialogButton("p", "Choose a longer period", self.renew)
-            offer_answers(self._app, "Nothing to renew", text, DialogButton("c", "Close"), again)
+            offer_answers(self._app, "Nothing to renew", text, CLOSE, again)
 
     def _confirm_renewal(self, days: int, due: list[Renewal], others: str) -> None:
         command = self._write_command("renew", "--within", f"{days}d")
@@ -200,7 +200,7 @@ class NetworkActions:
         offer_answers(self._app, title, text, NOT_NOW, DialogButton("r", "Renew", start, danger=True))
 
     def _open_task(self, title: str, command: str, work: Callable[[TaskScreen], Awaitable[str]]) -> None:
-        self._app.push_screen(TaskScreen(title, self._network.name, command, work, simulated=self._simulated))
+        self._app.push_screen(TaskScreen(title, self._name, command, work, simulated=self._simulated))
 
     async def _renew(self, task: TaskScreen, days: int, due: list[Renewal]) -> str:
         renewing = api.renew(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig, cancel=task.cancel)
@@ -224,15 +224,10 @@ class NetworkActions:
                 return error.message
             return None if answers[0] else "Type the path to a folder."
 
-        name = self._network.name
-        questions = (
-            DialogQuestion("Folder", f"{name}-backup"),
-            DialogQuestion(
-                "Public key of age or SSH, or its file", placeholder=f"empty: create the key {name}-key.txt"
-            ),
-        )
+        folder = DialogQuestion("Folder", f"{self._name}-backup")
+        key = DialogQuestion("Public key of age or SSH, or its file", "", f"empty: create the key {self._name}-key.txt")
         text = "Each organization gets one encrypted file with its keys, genesis and certificates."
-        dialog = QuestionDialog(f"Back up {name}", text, questions, verb="continues", find_fault=find_fault)
+        dialog = QuestionDialog(f"Back up {self._name}", text, (folder, key), verb="continues", find_fault=find_fault)
         show_dialog(self._app, dialog, lambda answers: self._ask_about_volumes(read_typed_path(answers[0]), answers[1]))
 
     def _ask_about_volumes(self, folder: Path, key: str) -> None:
@@ -258,38 +253,34 @@ class NetworkActions:
             return f"The backup is in {folder}.{key_note}"
 
         with show_errors(self._app):
-            key_file, recipient = (None, key) if key else backup_files.create_key(Path(f"{self._network.name}-key.txt"))
+            key_file, recipient = (None, key) if key else backup_files.create_key(Path(f"{self._name}-key.txt"))
             keys = backup_files.read_recipients([recipient])
             command = self._write_command("backup", "--to", recipient, "--folder", str(folder), "--volumes", volumes)
             self._open_task("Backup", command, work)
 
     def restore(self) -> None:
         """Restore an organization from a backup."""
-        restore_backup(self._app, self._setup, self._network.name)
+        restore_backup(self._app, self._setup, self._name)
 
     # ------------------------------------------------------------ close, destroy and resume
 
     def close(self) -> None:
         """Close the network to strangers, after a confirmation."""
         if all(each.state == "existing" for each in self._network.organizations if each.managed):
-            self._app.notify(
-                "The organizations are adopted. Close them with the tool that deployed them.", severity="warning"
-            )
+            text = "The organizations are adopted. Close them with the tool that deployed them."
+            self._app.notify(text, severity="warning")
             return
         text = "bevel-tui generates new passwords, and stops exposing administration APIs."
         text += f"\n\nAs a command: {self._write_command('close')}"
-        self._deploy_stored("Close", self._setup.make_options(close=True), text)
+        self._start(self._deploy_stored("Close", self._setup.make_options(close=True), text), "preview")
 
     def resume(self) -> None:
         """Deploy the preset that the clusters store. If that has effects on what runs, ask first."""
-        self._deploy_stored("Resume", self._setup.make_options())
+        self._start(self._deploy_stored("Resume", self._setup.make_options()), "preview")
 
-    def _deploy_stored(self, verb: str, options: RunOptions, text: str = "") -> None:
-        self._start(self._confirm_deployment(verb, options, text), "preview")
-
-    async def _confirm_deployment(self, verb: str, options: RunOptions, text: str) -> None:
+    async def _deploy_stored(self, verb: str, options: RunOptions, text: str = "") -> None:
         """Without a text and without effects, there is nothing to confirm."""
-        with show_waiting(self._app, f"Comparing {self._network.name} with its preset..."):
+        with show_waiting(self._app, f"Comparing {self._name} with its preset..."):
             deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
             preview = None if deployed is None else await api.preview(deployed, replace(options, journal=False))
         if deployed is None or preview is None:
@@ -303,7 +294,7 @@ class NetworkActions:
         if text or preview.effects:
             effects = "\n".join(map(clean, list_effect_lines(preview)))
             yes = DialogButton(verb[0].lower(), f"{verb} it", start, danger=True)
-            offer_answers(self._app, f"{verb} {self._network.name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
+            offer_answers(self._app, f"{verb} {self._name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
         else:
             start()
 
@@ -314,7 +305,7 @@ class NetworkActions:
         """Ask whether the data stays, let the user type the network's name, and remove the network."""
         keep = DialogButton("k", "Stop it: remove the nodes, and keep the ledger data", self._confirm_removal)
         purge = DialogButton("p", "Also delete the ledger data and keys", self.purge, danger=True)
-        offer_answers(self._app, f"Destroy {self._network.name}", "You confirm in the next step.", keep, purge)
+        offer_answers(self._app, f"Destroy {self._name}", "You confirm in the next step.", keep, purge)
 
     def _confirm_removal(self, *, purges: bool = False) -> None:
         options = self._setup.make_options(purge_data=purges)
@@ -327,12 +318,11 @@ class NetworkActions:
         """Organizations of other operators remain, so the question says what they lose."""
         with show_waiting(self._app, "Asking the clusters what the other organizations lose..."):
             preview = await preview_removal(self._network, options)
-        needs = tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs))
         losses = [f"! {clean(str(effect))}" for effect in preview.effects]
-        self._ask_for_name(replace(options, shown=preview.shown, allow_destructive=needs), losses)
+        self._ask_for_name(replace(options, shown=preview.shown, allow_destructive=list_needed_names(preview)), losses)
 
     def _ask_for_name(self, options: RunOptions, losses: Sequence[str] = ()) -> None:
-        name = self._network.name
+        name = self._name
         effect, flags = "Its volumes and keys stay, and a deployment uses them again.", []
         if options.purge_data:
             effect, flags = "Its volumes, keys and namespaces are deleted for ever.", ["--purge-data"]
@@ -366,7 +356,7 @@ class NetworkActions:
             answers = self._list_answers(*(verb for verb in MENU if verb != "close" or can_close))
         if watch is not None and state.has_nodes:
             answers.append(DialogButton("w", "Watch it in the dashboard", watch))
-        offer_answers(self._app, f"{self._network.name}: {state.word}", text, *answers)
+        offer_answers(self._app, f"{self._name}: {state.word}", text, *answers)
 
     def _list_answers(self, *verbs: str) -> list[DialogButton]:
         return [DialogButton(*MENU[verb], getattr(self, verb)) for verb in verbs]
@@ -397,9 +387,8 @@ def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:
     def find_fault(answers: list[str]) -> str | None:
         file, key_file, passphrase = answers
         try:
-            opened.append(
-                backup_files.open_backup(read_typed_path(file), [read_typed_path(key_file)], lambda _: passphrase)
-            )
+            key_files = [read_typed_path(key_file)]
+            opened.append(backup_files.open_backup(read_typed_path(file), key_files, lambda _: passphrase))
         except BevelError as error:
             return error.message
         return None
@@ -414,9 +403,8 @@ def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:
         DialogQuestion("Passphrase of the key, if it has one", secret=True),
     )
     text = "Only what the cluster lacks is created."
-    show_dialog(
-        app, QuestionDialog("Restore a backup", text, questions, verb="continues", find_fault=find_fault), confirm
-    )
+    dialog = QuestionDialog("Restore a backup", text, questions, verb="continues", find_fault=find_fault)
+    show_dialog(app, dialog, confirm)
 
 
 def _find_newest(pattern: str) -> str:
@@ -436,20 +424,16 @@ def _confirm_restore(
 
         async def work(task: TaskScreen) -> str:
             await backup_files.restore_files(backup, options, tell=task.tell, warn=task.warn)
-            return f"{backup.organization} is restored. To start its nodes, deploy the network" + (
-                ": press Esc." if network else "."
-            )
+            ending = ": press Esc." if network else "."
+            return f"{backup.organization} is restored. To start its nodes, deploy the network{ending}"
 
         def offer_deployment(_: None) -> None:
             if task.state == "ok" and network is not None:
-                app.run_worker(
-                    _review_restored(app, setup, network, backup.cluster, context), name="restored", group="restored"
-                )
+                app.run_worker(_review_restored(app, setup, network, backup.cluster, context), group="restored")
 
         command = _join_command(kubeconfig_file, "restore", str(file), "--key", key_file, "--context", context)
-        task = TaskScreen(
-            "Restore", backup.network, command, work, can_stop=False, simulated=setup.simulated is not None
-        )
+        simulated = setup.simulated is not None
+        task = TaskScreen("Restore", backup.network, command, work, can_stop=False, simulated=simulated)
         app.push_screen(task, offer_deployment)
 
     text = f"{backup.organization} in network {backup.network}, backed up {backup.taken}, with {plural(len(backup.volumes), 'volume')}."
@@ -462,10 +446,8 @@ async def _review_restored(app: App[int], setup: Setup, backed_up: Network, clus
     """Open the review of a restored network. Its clusters may know a newer preset than the backup."""
 
     def move(network: Network) -> Network:
-        clusters = tuple(
-            c.model_copy(update={"context": context}) if c.name == cluster else c for c in network.clusters
-        )
-        return network.model_copy(update={"clusters": clusters})
+        clusters = (c.model_copy(update={"context": context}) if c.name == cluster else c for c in network.clusters)
+        return network.model_copy(update={"clusters": tuple(clusters)})
 
     network = move(backed_up)
     with suppress(BevelError):  # the review reports clusters that do not answer

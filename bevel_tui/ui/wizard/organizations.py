@@ -20,8 +20,8 @@ from bevel_tui.network.wizard.tables import ORGANIZATIONS, ListTable
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.choice import ChoiceList
-from bevel_tui.ui.widgets.form import FieldRow, Form, draw_complaint, show_answer
-from bevel_tui.ui.widgets.key_links import link_actions
+from bevel_tui.ui.widgets.dialog import link_actions
+from bevel_tui.ui.widgets.form import FieldRow, Form, draw_complaint
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.wizard.step import StepScreen
@@ -38,7 +38,6 @@ _WIDEST = 32
 class OrganizationsScreen(StepScreen):
     """A table and a form for organizations, or for the entries of another list."""
 
-    heading = "Organizations"
     section_id = "organizations"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("plus,insert", "add", "Add", show=False, id="organizations.add", tooltip="Add a row to the table"),
@@ -126,7 +125,7 @@ class OrganizationsScreen(StepScreen):
         return (*cells, *map(self._draw_value, self._list_columns(root)))
 
     def _draw_value(self, field: Field) -> Text:
-        cell = plain_cell(show_answer(self.draft, field) or ("all" if field.kind == "list" else "-"))
+        cell = plain_cell(self.draft.show(field) or ("all" if field.kind == "list" else "-"))
         cell.truncate(_WIDEST, overflow="ellipsis")
         return cell
 
@@ -136,10 +135,9 @@ class OrganizationsScreen(StepScreen):
         root, note = self._selected_root, self.query_one("#organization-note", Static)
         await self.query_one(Form).show((questions.entry(self.draft, root),) if root is not None else ())
         if root is None:
+            text = f"There are no {self._list.title.lower()} yet. Press + to add one."
             note.display = True
-            note.update(
-                Content.styled(f"There are no {self._list.title.lower()} yet. Press + to add one.", "$text-muted")
-            )
+            note.update(Content.styled(text, "$text-muted"))
             return
         shown_paths = {row.field.path for row in self.query(FieldRow)}  # the form hides advanced settings at first
         hidden_problems = [p for p in self.draft.judge().at(root) if place(p) not in shown_paths]
@@ -192,7 +190,7 @@ class OrganizationsScreen(StepScreen):
 
     def action_back(self) -> None:
         """Go from the form to the table, and from the table to the previous step."""
-        if not self.editing and self.query_one(Form).is_ancestor_of_focus():
+        if not self.editing and self.query_one(Form).has_focus_within:
             self.set_focus(self.table)
         else:
             super().action_back()
@@ -212,7 +210,7 @@ class OrganizationsScreen(StepScreen):
         if not self._list.is_by_organization:
             await self._edit(tables.add_entry(self.draft, self._list))
             return
-        names = [tables.name_entry(self.draft, root) for root in tables.list_entries(self.draft, ORGANIZATIONS)]
+        names = self.draft.list_names("organizations")
 
         async def chosen(name: str | None) -> None:
             if name is not None:
@@ -234,8 +232,7 @@ class OrganizationsScreen(StepScreen):
 
     def complaint(self) -> str | None:
         """Select the first row with an error, so that its field is visible."""
-        message = super().complaint()
-        if message:
-            self.select_entry(questions.errors_of(self.section, self.draft, self.draft.judge())[0].path)
+        if message := super().complaint():
+            self.select_entry(questions.errors_of(self.section, self.draft)[0].path)
             self.call_later(self._edit_selected)
         return message

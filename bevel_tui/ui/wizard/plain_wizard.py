@@ -2,7 +2,7 @@
 
 The first pass asks only what has no good default, and the review offers the rest step by step.
 
-All questions go through `Prompter`. `TerminalPrompts` asks on any terminal, `menu_prompts` on most; tests answer with a script.
+All questions go through `TerminalPrompts`, which asks on any terminal. `menu_prompts` has menus for most terminals.
 """
 
 from __future__ import annotations
@@ -14,13 +14,14 @@ import textwrap
 from collections.abc import Callable, Sequence
 from contextlib import aclosing
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
-from typing import Literal, Protocol
+from typing import Literal
 
 from bevel_tui import api
 from bevel_tui.network.wizard import choices as platforms
 from bevel_tui.network.wizard import questions
-from bevel_tui.network.wizard.answers import Judgement, place
+from bevel_tui.network.wizard.answers import place
 from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
@@ -42,16 +43,6 @@ WizardExit = Literal["deploy", "saved", "left"]
 _ESSENTIAL = frozenset({"name", "platform.type", "gateway.type", "~.names", "~.reach", "dns.mode"})
 
 
-class Prompter(Protocol):
-    """Asks questions and prints text. Every question raises KeyboardInterrupt when the user leaves."""
-
-    def write_line(self, text: str = "") -> None: ...
-    def choice(self, question: str, choices: Sequence[Choice], default: str) -> str: ...
-    def several(self, question: str, choices: Sequence[tuple[str, str, bool]]) -> list[str]: ...
-    def text(self, question: str, default: str, validate: Validate) -> str: ...
-    def confirm(self, question: str, default: bool) -> bool: ...
-
-
 @dataclass(frozen=True, slots=True)
 class WizardOutcome:
     """The result: the saved preset (`path`), whether to deploy it, and whether on simulated clusters."""
@@ -64,7 +55,7 @@ class WizardOutcome:
 class TerminalPrompts:
     """Asks on any terminal. Choices have numbers, answers are typed, and the cursor never moves.
 
-    Enter alone accepts the answer in brackets. Lines are wrapped between words.
+    Enter alone accepts the answer in brackets. Every question raises KeyboardInterrupt when the user leaves.
     """
 
     def write_line(self, text: str = "") -> None:
@@ -75,9 +66,7 @@ class TerminalPrompts:
 
     def choice(self, question: str, choices: Sequence[Choice], default: str) -> str:
         """Ask for one choice, by number or name."""
-        self.write_line(question)
-        for number, (_, title) in enumerate(choices, start=1):
-            self._write_item(number, title)
+        self._write_menu(question, [title for _, title in choices])
         values = [value for value, _ in choices]
         proposed = str(values.index(default) + 1) if default in values else ""
         while True:
@@ -90,9 +79,7 @@ class TerminalPrompts:
 
     def several(self, question: str, choices: Sequence[tuple[str, str, bool]]) -> list[str]:
         """Ask for one or more choices."""
-        self.write_line(question)
-        for number, (_, title, _) in enumerate(choices, start=1):
-            self._write_item(number, title)
+        self._write_menu(question, [title for _, title, _ in choices])
         proposed = " ".join(str(number) for number, (_, _, checked) in enumerate(choices, start=1) if checked)
         while True:
             answers = self._read_line("Numbers, separated by spaces", proposed).replace(",", " ").split()
@@ -117,10 +104,11 @@ class TerminalPrompts:
                 return answer.startswith("y")
             self.write_line("Type yes or no.")
 
-    def _write_item(self, number: int, title: str) -> None:
-        lead = f"  {number}. "
-        for piece in wrap_line(f"{lead}{title}", len(lead)):
-            self._write_text(f"{piece}\n")
+    def _write_menu(self, question: str, titles: Sequence[str]) -> None:
+        self.write_line(question)
+        for number, title in enumerate(titles, start=1):
+            lead = f"  {number}. "
+            self._write_text("\n".join(wrap_line(f"{lead}{title}", len(lead))) + "\n")
 
     def _read_line(self, question: str, default: str) -> str:
         """Read a line; an empty one gives the default. Raises KeyboardInterrupt at the end of input."""
@@ -146,7 +134,7 @@ def wrap_line(line: str, hang: int | None = None) -> list[str]:
     ) or [""]
 
 
-def run(setup: Setup, ask: Prompter, *, sandbox: bool) -> WizardOutcome:
+def run(setup: Setup, ask: TerminalPrompts, *, sandbox: bool) -> WizardOutcome:
     """Ask all questions, save the preset, and offer a deployment. `sandbox`: whether simulated clusters can be offered.
 
     Raises BevelError if there is no cluster to choose, KeyboardInterrupt if the user leaves.
@@ -157,25 +145,24 @@ def run(setup: Setup, ask: Prompter, *, sandbox: bool) -> WizardOutcome:
 class PlainWizard:
     """One run of the wizard."""
 
-    def __init__(self, setup: Setup, ask: Prompter, *, sandbox: bool) -> None:
+    def __init__(self, setup: Setup, ask: TerminalPrompts, *, sandbox: bool) -> None:
         self.setup = setup
         self.ask = ask
         self._offer = sandbox
         self._sandbox = False
-        self._opened = False
         #: fields that were asked already: two sections may share one
         self._asked: set[YamlPath] = set()
 
     def run(self) -> WizardOutcome:
         """Ask all questions."""
+        earlier_beginnings = self.setup.beginnings
         self._choose_start()
-        if not self._opened:
+        if self.setup.beginnings == earlier_beginnings:  # no network was opened, adopted or imported
             for section in questions.SECTIONS[:-1]:
                 self.chapter(section, is_brief=True)
         while True:
-            way = self._review_answers()
-            if way is not None:
-                return way
+            if (outcome := self._review_answers()) is not None:
+                return outcome
 
     # ------------------------------------------------------------ start
 
@@ -218,7 +205,6 @@ class PlainWizard:
     def _open_preset(self) -> None:
         path = self._ask_file("Preset: a file, or the name of an example", "", lambda path: api.load(str(path)))
         self.setup.begin(api.load(str(path)), path if path.is_file() else None)
-        self._opened = True
 
     def _adopt_network(self) -> None:
         """The network that others deployed; the first question again where there is none."""
@@ -233,7 +219,6 @@ class PlainWizard:
             self._choose_start()
             return
         self.setup.begin(description.network)
-        self._opened = True
         for path, sentence in description.unknown:
             self.ask.write_line(f"Complete {path}: {sentence}")
 
@@ -241,7 +226,6 @@ class PlainWizard:
         path = self._ask_file("File with Bevel's network.yaml", "network.yaml", api.import_network_yaml)
         imported = api.import_network_yaml(path)
         self.setup.begin(imported.network)
-        self._opened = True
         for note in imported.notes:
             self.ask.write_line(f"note: {note}")
 
@@ -260,7 +244,7 @@ class PlainWizard:
             self.ask.write_line(f"  {summarize_section(self.setup.draft, section.id)}")
             return
         self._ask_fields(section, lambda field: not field.advanced)
-        rare = [field for group in section.groups(self.setup.draft) for field in group.fields if field.advanced]
+        rare = [field for field in section.list_fields(self.setup.draft) if field.advanced]
         if rare and self.ask.confirm(f"Change advanced settings ({len(rare)})?", False):
             self._ask_fields(section, lambda _: True)
 
@@ -290,8 +274,7 @@ class PlainWizard:
 
     def _ask_field(self, section: questions.Section, field: Field) -> None:
         draft = self.setup.draft
-        value = draft.get(field.path)
-        current_answer = field.show(field.default if value is None else value)
+        value, current_answer = draft.get(field.path), draft.show(field)
         is_of_section = field.path == (section.id, "type")
         label = f"  {section.sentence if is_of_section else field.question or field.label}"
         if field.help and field.kind == "choice" and not (field.question or is_of_section):
@@ -305,25 +288,17 @@ class PlainWizard:
             draft.set(field.path, self.ask.choice(label, choices, current_answer) or None)
         else:
             hint = {"secret": " (env:NAME or file:/path)", "list": " (separated by commas)"}.get(field.kind, "")
-            self.ask.text(
-                f"{label}{hint}", current_answer, lambda text: self._store_answer(section, field, current_answer, text)
-            )
+            self.ask.text(f"{label}{hint}", current_answer, partial(self._store_answer, section, field, current_answer))
 
     def _store_answer(self, section: questions.Section, field: Field, current_answer: str, text: str) -> bool | str:
         """Store the answer. Returns True, or a text that says why it is invalid."""
         draft = self.setup.draft
         if text.strip() != current_answer or draft.find_answer(field.path) is not None:
             draft.set(field.path, field.read(text))
-        errors = self._field_errors(draft.judge(), section, field)
-        return errors[0] if errors else True
-
-    def _field_errors(self, judgement: Judgement, section: questions.Section, field: Field) -> list[str]:
-        return [
-            problem.message
-            for problem in judgement.errors
-            if place(problem)[: len(field.path)] == field.path
-            and questions.section_of(problem, self.setup.draft).id == section.id
-        ]
+        for problem in draft.judge().at(field.path):
+            if problem.severity == "error" and questions.section_of(problem, draft) == section:
+                return problem.message
+        return True
 
     def _field_choices(self, field: Field) -> list[Choice]:
         draft = self.setup.draft

@@ -14,16 +14,7 @@ from typing import TYPE_CHECKING
 
 from textual.content import Content
 
-from bevel_tui.records.steps import (
-    AddressStep,
-    DnsStep,
-    HandoffStep,
-    KeysStep,
-    NamespaceStep,
-    ReleaseStep,
-    SecretStep,
-    Step,
-)
+from bevel_tui.records.steps import AddressStep, DnsStep, HandoffStep, KeysStep, ReleaseStep, SecretStep, Step
 from bevel_tui.ui.themes import join_lines
 from bevel_tui.views.state_labels import Line, few, plural
 from bevel_tui.views.text_width import Canvas, wrap
@@ -74,7 +65,7 @@ def _draw_stage(
 def _step_name(step: Step) -> str:
     if isinstance(step, ReleaseStep):
         return step.release
-    if isinstance(step, NamespaceStep):
+    if step.kind == "namespace":
         return f"namespace {step.namespace}"
     if isinstance(step, SecretStep | KeysStep):
         return f"Secret {step.name}"
@@ -139,7 +130,6 @@ def _list_tasks(plan: Plan) -> list[str]:
 
 
 def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Line]:
-    total = functools.reduce(operator.add, wanted.values())
     table = [("Cluster", "Releases", "Pods", "Cores", "Memory", "Volumes", "Balancers")]
     # the total adds the rounded figures, so that the columns add up
     figures = {
@@ -148,15 +138,14 @@ def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Li
     }  # fmt: skip
     sums = [("all", tuple(map(sum, zip(*figures.values(), strict=True))))] if len(wanted) > 1 else []
     for name, (releases, pods, cores, memory, volumes, balancers) in (*figures.items(), *sums):
-        table.append(
-            (name, str(releases), str(pods), f"{cores:.1f}", f"{memory:.1f} GiB", f"{volumes} GiB", str(balancers))
-        )
+        sizes = (f"{cores:.1f}", f"{memory:.1f} GiB", f"{volumes} GiB")
+        table.append((name, str(releases), str(pods), *sizes, str(balancers)))
     name_width, *widths = (max(map(len, column)) for column in zip(*table, strict=True))
     lines: list[Line] = []
     for name, *cells in table:
         text = "".join(cell.rjust(width + 2) for cell, width in zip(cells, widths, strict=True))
         lines.append(canvas.fit((f"  {name:<{name_width}}{text}", "" if lines else "dim")))
-    if total.silent:
+    if (total := functools.reduce(operator.add, wanted.values())).silent:
         lines += wrap(canvas, (f"  {total.silent} of {total.pods} pods have no resource requests.", "dim"))
     return lines
 

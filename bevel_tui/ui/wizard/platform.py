@@ -24,7 +24,6 @@ _TYPE: YamlPath = ("platform", "type")
 class PlatformScreen(StepScreen):
     """A list of ledgers, a description of the selected one, and its settings."""
 
-    heading = "Ledger"
     section_id = "platform"
 
     def content(self) -> ComposeResult:
@@ -37,7 +36,7 @@ class PlatformScreen(StepScreen):
             id="platforms",
         )
         yield Card(self.section.sentence, ledgers, Static(id="about"), id="main-question")
-        yield Form(self.draft, self.section.groups(self.draft), skip=frozenset({_TYPE}))
+        yield Form(self.draft, self.section.groups(self.draft), skip=(_TYPE,))
 
     def on_mount(self) -> None:
         self.focus_question("#platforms", _TYPE)

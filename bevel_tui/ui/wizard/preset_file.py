@@ -49,9 +49,8 @@ class PresetFile:
         except YAMLError as error:
             raise BevelError(Code.USAGE, f"{self.path} cannot be updated.", details=(str(error),)) from None
         merged = load.parse(text, source=f"{self.path} with your answers")
-        if present is self and _as_answered(merged) != _as_answered(
-            network
-        ):  # an alias lets one change apply in two places
+        # an alias lets one change apply in two places
+        if present is self and _as_answered(merged) != _as_answered(network):
             raise BevelError(Code.USAGE, f"{self.path} uses YAML aliases that prevent this change.")
         return text, merged
 

@@ -22,7 +22,7 @@ class NetworkPreview(NetworkMap):
     """A narrow terminal has the drawing above the questions if it is high enough, and else not at all."""
 
     def __init__(self, title: str) -> None:
-        super().__init__(placeholder="Select a cluster.")
+        super().__init__()
         self.border_title = title
 
     @property
@@ -43,9 +43,11 @@ class NetworkPreview(NetworkMap):
 
     def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> RenderedDrawing:
         clusters = self._drawing.clusters
+        if not clusters:
+            return RenderedDrawing([canvas.fit(("Select a cluster.".center(canvas.width), "dim"))], {})
         caption = _draw_facts(self._drawing, canvas)
-        share = (canvas.height - len(caption) - 1) // max(1, len(clusters))
-        if not self._is_beside or not clusters or share < 3:
+        share = (canvas.height - len(caption) - 1) // len(clusters)
+        if not self._is_beside or share < 3:
             return super()._lay_out(canvas, marked)
         has_links = share > 4
         picture = RenderedDrawing([*caption, ()], {})
@@ -54,9 +56,8 @@ class NetworkPreview(NetworkMap):
                 picture.lines.append((("↕".center(canvas.width), "dim"),))
             # the edge of a narrow box has room for the domain only, so the caption names the gateway
             named = replace(cluster, gateway=cluster.domain, domain="")
-            box = draw(
-                replace(self._drawing, clusters=(named,), facts=()), Canvas(canvas.width, share - has_links), marked
-            )
+            alone = replace(self._drawing, clusters=(named,), facts=())
+            box = draw(alone, Canvas(canvas.width, share - has_links), marked)
             top = len(picture.lines)
             for part, (lines, columns) in box.places.items():
                 picture.places[part] = (range(top + lines.start, top + lines.stop), columns)

@@ -6,6 +6,7 @@ import contextlib
 import json
 from pathlib import Path
 
+from bevel_tui import locations
 from bevel_tui.records.text.bounded_parsers import load_json
 from bevel_tui.records.text.text_files import MIB, read_text
 
@@ -16,11 +17,7 @@ class RecentPresets:
     """Recent presets, the latest first. The list is a file in the state directory."""
 
     def __init__(self, file: Path | None = None) -> None:
-        if file is None:
-            from bevel_tui import locations
-
-            file = locations.state() / "recent.json"
-        self._file = file
+        self._file = file or locations.state() / "recent.json"
 
     def paths(self) -> tuple[Path, ...]:
         """Presets that still exist, the latest first."""

@@ -40,6 +40,7 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen, screen_of
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.confirmation_text import size, targets
+from bevel_tui.views.effects import list_needed_names
 from bevel_tui.views.network_drawings import describe_draft
 from bevel_tui.views.problems import format_error
 from bevel_tui.views.review_changes import PresetComparison, draw_comparison
@@ -68,7 +69,7 @@ _VIEWS: tuple[tuple[View, str], ...] = (
 async def _preview_with_consents(network: Network, options: RunOptions) -> Preview:
     """A consent can change the plan, so the question shows the effects that the deployment has with it."""
     preview = await api.preview(network, options)
-    if names := tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs)):
+    if names := list_needed_names(preview):
         with suppress(BevelError):
             consented = await api.preview(network, replace(options, allow_destructive=names))
             return replace(preview, effects=consented.effects, shown=consented.shown)
@@ -78,7 +79,6 @@ async def _preview_with_consents(network: Network, options: RunOptions) -> Previ
 class ReviewScreen(StepScreen):
     """The verdict and the answers; below them the summary, the preset, the plan or the command."""
 
-    heading = "Review"
     section_id = "review"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Deploy", id="wizard.deploy", tooltip="Deploy the network"),
@@ -225,17 +225,14 @@ class ReviewScreen(StepScreen):
         if comparison is None:
             return Content.styled("Comparing your answers with the running network...", "$text-muted")
         if isinstance(comparison, BevelError):
-            reason = format_error(comparison)
-            return Content.assemble(("✗ The changes are not known.\n", "bold $error"), reason)
-        lines = draw_comparison(comparison, Canvas(width), brief=brief)
-        return join_lines(lines)
+            return Content.assemble(("✗ The changes are not known.\n", "bold $error"), format_error(comparison))
+        return join_lines(draw_comparison(comparison, Canvas(width), brief=brief))
 
     @property
     def _needed_names(self) -> tuple[str, ...]:
-        return self._comparison.needed_names if isinstance(self._comparison, PresetComparison) else ()
+        return list_needed_names(self._comparison.preview) if isinstance(self._comparison, PresetComparison) else ()
 
     def action_edit_text(self) -> None:
-        """Edit the preset in the user's editor."""
         network = self.draft.judge().network
         if network is None:
             self.notify(self.draft.judge().errors[0].message, title="Correct the answers first", severity="error")
@@ -253,8 +250,7 @@ class ReviewScreen(StepScreen):
             for section in questions.SECTIONS
             if (summary := summarize_section(self.draft, section.id))
         ]
-        file_settings = ", ".join(questions.unasked(self.draft))
-        if file_settings:
+        if file_settings := ", ".join(questions.unasked(self.draft)):
             options.append(Option(fact("Only in file", file_settings), disabled=True))
         for number, problem in enumerate(self._problems):
             option = Option(draw_complaint(problem, f"{format_path(place(problem))}: "), id=f"problem-{number}")
@@ -326,7 +322,7 @@ class ReviewScreen(StepScreen):
     def _list_warnings(self, network: Network) -> list[str]:
         """What may go wrong although the answers are valid."""
         draft = self.draft
-        rows = {str(draft.get(("clusters", i, "name"))): draft.facts(i) for i in range(len(draft.clusters))}
+        rows = {name: draft.facts(index) for index, name in enumerate(draft.list_names("clusters"))}
         state, trials = judge_version(draft)
         doubts = plan_summary.list_doubts(api.footprint(api.plan(network)), rows)
         if state == "warning" and not self.setup.is_simulated:
@@ -337,8 +333,7 @@ class ReviewScreen(StepScreen):
 
     def action_next(self) -> None:
         """Deploy, if there are no errors."""
-        errors = self.draft.judge().errors
-        if errors:
+        if errors := self.draft.judge().errors:
             self.notify(errors[0].message, title="Not complete", severity="error")
             return
         if self.setup.hooks.deploy is None:
@@ -370,7 +365,7 @@ class ReviewScreen(StepScreen):
         def deploy(_names: list[str]) -> None:
             self.setup.consent = names
             if saves:
-                self.save(self._start_deployment)
+                self.action_save(self._start_deployment)
             else:
                 self._start_deployment()
 
@@ -384,7 +379,7 @@ class ReviewScreen(StepScreen):
         answers = [DialogButton("d", "Deploy", self._start_deployment, danger=not simulated)]
         if self.setup.dirty:
             parts.append("Your answers are not saved yet. With a preset, you can repeat the deployment on any machine.")
-            save = DialogButton("s", "Save the preset, then deploy", partial(self.save, self._start_deployment))
+            save = DialogButton("s", "Save the preset, then deploy", partial(self.action_save, self._start_deployment))
             answers = [save, answers[0]._replace(label="Deploy without saving")]
         # simulated clusters cannot be harmed, so deploying is the first answer
         answers.insert(len(answers) if simulated else 0, _BACK)
@@ -419,9 +414,8 @@ class ReviewScreen(StepScreen):
         if len(unknown) == len(self.draft.contexts):
             answers.insert(0, DialogButton("l", "Create clusters on this machine", plan_local_clusters))
         if self.setup.hooks.sandbox is not None:
-            text += (
-                "\n\nYou can rehearse the deployment on simulated clusters on this machine. No containers are started."
-            )
+            text += "\n\nYou can rehearse the deployment on simulated clusters on this machine."
+            text += " No containers are started."
             answers.insert(0, DialogButton("r", "Rehearse on simulated clusters", self._start_rehearsal))
         offer_answers(self.app, "Contexts not found", text, *answers)
 
@@ -442,9 +436,8 @@ class ReviewScreen(StepScreen):
         if network is not None and deploy is not None:
             self.draft.load(network)  # proposals would avoid the names of the network that runs from now on
             self.setup.deployed[network.name] = self.draft.judge().network or network
-            self.setup.shown = (
-                self._comparison.preview.shown if isinstance(self._comparison, PresetComparison) else None
-            )
+            comparison = self._comparison
+            self.setup.shown = comparison.preview.shown if isinstance(comparison, PresetComparison) else None
             self._compared = None
             self.app.clear_notifications()
             deploy(self.app, network, self.setup)

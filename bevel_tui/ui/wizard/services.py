@@ -19,7 +19,6 @@ from bevel_tui.ui.wizard.step import StepScreen
 class ServicesScreen(StepScreen):
     """A form. Ctrl+T tests secrets and chart sources."""
 
-    heading = "Options"
     section_id = "services"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding(
@@ -37,7 +36,7 @@ class ServicesScreen(StepScreen):
     async def action_try(self) -> None:
         """Test whether each secret and each chart exists."""
         form, network = self.query_one(Form), self.draft.judge().network
-        fields = [field for group in self.section.groups(self.draft) for field in group.fields]
+        fields = self.section.list_fields(self.draft)
         charts = [field.path for field in fields if field.path[0] == "charts"]
         if not self._try_secrets(form, fields) and not charts:
             self.notify("There is nothing to test: no setting on this page refers to a secret or a chart source.")

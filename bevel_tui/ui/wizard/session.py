@@ -142,17 +142,18 @@ class Setup:
 
     def learn_simulated(self, contexts: Iterable[str]) -> None:
         """Take these contexts for simulated clusters that answer."""
-        from bevel_tui.records.survey import SurveyRow
-
         for name in contexts:
-            self.learn(SurveyRow(context=name, server="", simulated=True, state="reachable", complete=True))
+            self._assume(name, simulated=True, state="reachable")
 
     def plan_local_clusters(self, contexts: Iterable[str]) -> None:
         """Let the deployment create a cluster on this machine for each of these contexts."""
+        for name in contexts:
+            self._assume(name, provider="kind", state="reachable")
+
+    def _assume(self, context: str, **facts: Any) -> None:
         from bevel_tui.records.survey import SurveyRow
 
-        for name in contexts:
-            self.learn(SurveyRow(context=name, server="", provider="kind", state="reachable", complete=True))
+        self.learn(SurveyRow(context=context, server="", complete=True, **facts))
 
     @property
     def is_local(self) -> bool:
@@ -169,15 +170,11 @@ class Setup:
 
     def add_unknown(self) -> None:
         """Add a row for each context that the preset names and no kubeconfig has."""
-        from bevel_tui.records.survey import SurveyRow
-
         for context in self.draft.contexts:
             if context not in self.rows:
                 remedy = "Specify the kubeconfig file that contains this context, or use another context."
                 cause = "the kubeconfig has no context with this name"
-                self.learn(
-                    SurveyRow(context=context, server="", state="dead", complete=True, cause=cause, remedy=remedy)
-                )
+                self._assume(context, state="dead", cause=cause, remedy=remedy)
                 self._unknown.add(context)
 
     def text(self) -> str | None:
@@ -238,10 +235,9 @@ class Setup:
     @property
     def is_running(self) -> bool:
         """Whether the selected clusters already have a network of this name."""
-        found = {
-            name for context in self.draft.contexts if context in self.rows for name in self.rows[context].networks
-        }
-        return self.draft.find_answer(("name",)) in found | self.deployed.keys()
+        rows = (self.rows[context] for context in self.draft.contexts if context in self.rows)
+        names = {name for row in rows for name in row.networks}
+        return self.draft.find_answer(("name",)) in names | self.deployed.keys()
 
     def forget(self, name: str) -> None:
         """A network of this name is being destroyed. The answers that lead to it are of no use any more."""
@@ -268,7 +264,7 @@ class Setup:
 
     def command(self, consent: Iterable[str] = ()) -> str:
         """The equivalent command. `consent`: the names of what it may destroy."""
-        arguments = ["bevel-tui", "deploy", "--preset", str(self.saved or self.default_path())]
+        arguments = ["bevel-tui", "deploy", "--preset", str(self.default_path())]
         if self.simulated is not None and not self.is_running:
             arguments.append("--sandbox")
         elif self.is_local:

@@ -144,9 +144,10 @@ class SettingsScreen(BaseScreen):
         self._compare_edits()
 
     def _list_edits(self) -> list[str]:
-        return [
-            key for key, each in self._settings.items() if key in self._former and each.text != self._former[key].text
-        ]
+        return [key for key in self._settings if self._is_edited(key)]
+
+    def _is_edited(self, key: str) -> bool:
+        return key in self._former and self._settings[key].text != self._former[key].text
 
     @on(events.Resize)
     def _draw(self) -> None:
@@ -154,7 +155,7 @@ class SettingsScreen(BaseScreen):
         widths = [max(6, min(int(room * share), int(90 * share))) for share in _COLUMNS.values()]
         widths[-1] = max(6, room - sum(widths[:-1]))
         edits = self._list_edits()
-        rows = [(key, self._draw_row(key, is_edited=key in edits)) for key in self._settings]
+        rows = [(key, self._draw_row(key)) for key in self._settings]
         for _, cells in rows:
             for cell, width in zip(cells, widths, strict=True):
                 cell.truncate(width, overflow="ellipsis", pad=True)
@@ -162,10 +163,10 @@ class SettingsScreen(BaseScreen):
         self.table.border_subtitle = plural(len(edits), "change") if edits else ""
         self._describe_selected()
 
-    def _draw_row(self, key: str, *, is_edited: bool) -> tuple[Text, ...]:
+    def _draw_row(self, key: str) -> tuple[Text, ...]:
         setting, kind = self._settings[key], "dim" if self._locks.get(key) else ""
         value = self._running_settings.get(key, setting).text if key in self._former else setting.text
-        if is_edited:
+        if self._is_edited(key):
             value, kind = f"{value or 'none'} → {setting.text or 'none'}", "bold"
         notes = self._list_notes(key)
         effect = plain_cell("cannot change" if self._locks.get(key) else "", "dim")
@@ -179,7 +180,7 @@ class SettingsScreen(BaseScreen):
         """The errors of a setting, or else the effects of its edit."""
         setting, judgement = self._settings[key], self.setup.draft.judge()
         errors = [("✗", each.message) for each in judgement.at(setting.field.path) if each.severity == "error"]
-        if errors or key not in self._former or setting.text == self._former[key].text:
+        if errors or not self._is_edited(key):
             return errors
         return self._effects.get((key, setting.text), [("…", "asking the clusters")])
 
@@ -207,9 +208,8 @@ class SettingsScreen(BaseScreen):
     def _is_locked(self, key: str) -> bool:
         if key not in self._locks:
             setting = self._running_settings.get(key)
-            self._locks[key] = (
-                "" if setting is None or setting.is_table else find_lock(self._running_draft, setting.field)
-            )
+            lock = "" if setting is None or setting.is_table else find_lock(self._running_draft, setting.field)
+            self._locks[key] = lock
         return bool(self._locks[key])
 
     @work(exclusive=True, group="locks")
@@ -263,7 +263,7 @@ class SettingsScreen(BaseScreen):
         key = self.table.selected_key if self.is_mounted else None
         if key not in self._settings or self._is_locked(key):
             return False
-        return action == "edit" or (key in self._list_edits() and not self._settings[key].is_table)
+        return action == "edit" or (self._is_edited(key) and not self._settings[key].is_table)
 
     async def action_edit(self) -> None:
         """Open the field of the selected row below the table. A table opens on its step."""

@@ -10,6 +10,7 @@ import asyncio
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 from time import monotonic
 from typing import TYPE_CHECKING, ClassVar, cast
@@ -171,8 +172,8 @@ class StartScreen(BaseScreen):
         self.query_one("#start").mount(Lines(id="start-preview", can_focus=False))
         if self.setup.recent is not None:
             self._recent = self.setup.recent.paths()
-            if self._recent:
-                self._refill_list()
+        if self._recent:
+            self._refill_list()
         self._warm_up()
 
     def on_resize(self, event: events.Resize) -> None:
@@ -268,9 +269,7 @@ class StartScreen(BaseScreen):
     @property
     def _selected_network(self) -> NetworkSummary | None:
         option = self.query_one(OptionList).highlighted_option if self._networks else None
-        return next(
-            (network for network in self._networks if option and option.id == f"network-{network.facts.name}"), None
-        )
+        return next((each for each in self._networks if option and option.id == f"network-{each.facts.name}"), None)
 
     def on_option_list_option_highlighted(self) -> None:
         """Show the entry under the cursor. A network has keys of its own."""
@@ -360,9 +359,8 @@ class StartScreen(BaseScreen):
     def places(self) -> Iterable[PaletteCommand]:
         """The entries of the list."""
         for network in self._networks:
-            yield PaletteCommand(
-                clean(network.facts.name), f"network {network.details}", partial(self._open_network, network)
-            )
+            words = f"network {network.details}"
+            yield PaletteCommand(clean(network.facts.name), words, partial(self._open_network, network))
         for way in self._possible_ways():
             entry = START_ENTRIES[way]
             yield PaletteCommand(f"{entry.heading}: {entry.title}", entry.help, partial(self._open_way, way))
@@ -448,15 +446,9 @@ class StartScreen(BaseScreen):
 
 
 def _import_next_screens() -> None:
-    from importlib import import_module
-
     import_module("bevel_tui.network.schema").at(("platform",))
-    for name in ("clusters", "platform", "gateway", "organizations", "services", "review"):
+    steps = ("clusters", "platform", "gateway", "organizations", "services", "review")
+    for name in (*steps, "network_actions", "existing_networks"):
         import_module(f"bevel_tui.ui.wizard.{name}")
-    for name in (
-        "plan.build",
-        "views.dashboard.network_list",
-        "ui.wizard.network_actions",
-        "ui.wizard.existing_networks",
-    ):
+    for name in ("plan.build", "views.dashboard.network_list"):
         import_module(f"bevel_tui.{name}")

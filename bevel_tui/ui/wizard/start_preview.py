@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.network.wizard.choices import START_ENTRIES, StartEntry
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
 from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, wrap, wrap_fact
+from bevel_tui.views.text_width import Canvas, wrap, wrap_badge, wrap_fact
 
 if TYPE_CHECKING:
     from bevel_tui.views.dashboard.network_list import NetworkSummary
@@ -16,18 +16,13 @@ if TYPE_CHECKING:
 _MOST_STEPS = max(len(way.steps) for way in START_ENTRIES.values())
 
 
-def _sketch_network() -> Drawing:
-    def sketch_organization(name: str, validators: int) -> OrganizationBox:
-        return OrganizationBox(name, (*[DrawnNode("validator")] * validators, DrawnNode("member")))
+def _sketch_cluster(name: str, first: str, second: str) -> ClusterBox:
+    nodes = (DrawnNode("validator"), DrawnNode("validator"), DrawnNode("member"))
+    organizations = (OrganizationBox(first, nodes), OrganizationBox(second, nodes[1:]))
+    return ClusterBox(name, organizations, gateway="gateway", domain=f"{name}.example.com")
 
-    east = (sketch_organization("supplychain", 2), sketch_organization("manufacturer", 1))
-    west = (sketch_organization("carrier", 2), sketch_organization("warehouse", 1))
-    return Drawing(
-        (
-            ClusterBox("east", east, gateway="gateway", domain="east.example.com"),
-            ClusterBox("west", west, gateway="gateway", domain="west.example.com"),
-        ),
-    )
+
+_EXAMPLE = (_sketch_cluster("east", "supplychain", "manufacturer"), _sketch_cluster("west", "carrier", "warehouse"))
 
 
 def _draw_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Line]:
@@ -42,7 +37,7 @@ def draw_way(way: StartEntry, canvas: Canvas) -> list[Line]:
     lines += [()] * (_MOST_STEPS + 2 - len(lines))  # the rest stays in place while the cursor moves
     lines += [*_draw_fact(canvas, "Needs", way.needs), *_draw_fact(canvas, "Command", way.command, "cyan"), (), ()]
     lines.append((("An example of a network", "dim"),))
-    return [*lines, *draw(_sketch_network(), Canvas(canvas.width, max(1, canvas.height - len(lines)))).lines]
+    return [*lines, *draw(Drawing(_EXAMPLE), Canvas(canvas.width, max(1, canvas.height - len(lines)))).lines]
 
 
 def draw_recent(path: Path, canvas: Canvas) -> list[Line]:
@@ -59,13 +54,10 @@ def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
     """Whether the ledger works, the most urgent problem, the drawing and the nodes."""
     from bevel_tui.views.dashboard.network_list import draw_nodes
 
-    state, badge = network.state, network.state.draw_badge()
-    lines: list[Line] = [(), *wrap(canvas, badge, (f"  {state.text}", "bold"), hang=len(badge[0]) + 2), ()]
+    state = network.state
+    lines: list[Line] = [(), *wrap_badge(canvas, state.draw_badge(), state.text), ()]
     lines += _draw_fact(canvas, "Problem", network.attention)
-    lines += [
-        *_draw_fact(canvas, "Network", network.details),
-        *_draw_fact(canvas, "Enter", network.enter_label, "cyan"),
-        (),
-    ]
+    lines += _draw_fact(canvas, "Network", network.details)
+    lines += [*_draw_fact(canvas, "Enter", network.enter_label, "cyan"), ()]
     lines += [*draw(network.drawing, Canvas(canvas.width, max(1, canvas.height * 2 // 5))).lines, ()]
     return [*lines, *draw_nodes(network.nodes, Canvas(canvas.width, canvas.height - len(lines)))]

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import partial
-from typing import ClassVar, cast
+from importlib import import_module
+from typing import ClassVar, Literal, cast
 
 from textual import events, on
 from textual.app import ComposeResult
@@ -64,9 +65,8 @@ class Steps(Widget):
             if index == position:
                 line += Content.styled(f" {section.title} ", "bold $background on $primary")
             elif index < position:
-                line += Content.assemble(
-                    (" ✗", "bold $error") if section.id in self._wrong else (" ✓", "$success"), title
-                )
+                sign = (" ✗", "bold $error") if section.id in self._wrong else (" ✓", "$success")
+                line += Content.assemble(sign, title)
             else:
                 line += Content.styled(title, "$text-muted")
             self._spans.append((range(start, line.cell_length), section.id))
@@ -102,12 +102,13 @@ class StepScreen(BaseScreen):
 
     def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
         super().__init__()
-        self.setup = setup
+        self.setup, self.heading = setup, self.section.title
         self.editing = editing
         self._focus = focus
         self._shown_before = False
         self._due: set[YamlPath] = set()
         self._beginning = setup.beginnings
+        self._position = questions.SECTIONS.index(self.section)
 
     @property
     def is_outdated(self) -> bool:
@@ -143,7 +144,7 @@ class StepScreen(BaseScreen):
                 yield StepButton(self._name_next_step(), "next")
 
     def _name_next_step(self) -> str:
-        following = questions.SECTIONS[questions.SECTIONS.index(self.section) + 1 :]
+        following = questions.SECTIONS[self._position + 1 :]
         if not following:
             return "Deploy… ›"
         return "To the review ›" if self.editing else f"Next: {following[0].title} ›"
@@ -153,7 +154,7 @@ class StepScreen(BaseScreen):
         yield from ()
 
     def on_mount(self) -> None:
-        self.header.crumbs = (f"step {questions.SECTIONS.index(self.section) + 1} of {len(questions.SECTIONS)}",)
+        self.header.crumbs = (f"step {self._position + 1} of {len(questions.SECTIONS)}",)
         self.show_answers()
 
     def focus_question(self, selector: str, path: YamlPath) -> None:
@@ -178,7 +179,7 @@ class StepScreen(BaseScreen):
 
     def _show_other_error(self, errors: list[tuple[questions.Section, PresetProblem]]) -> None:
         """Name an error that the steps or the drawing mark, and that no field of this step shows. The review lists all."""
-        earlier = questions.SECTIONS[: questions.SECTIONS.index(self.section)]
+        earlier = questions.SECTIONS[: self._position]
         texts = [
             f"✗ {section.title}, {format_path(place(error))}: {error.message}"
             for section, error in errors
@@ -199,11 +200,9 @@ class StepScreen(BaseScreen):
 
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
         """Go to the questions about a part of the drawing."""
-        section_id, name = (
-            ("organizations", event.part.organization) if event.part.organization else ("clusters", event.part.cluster)
-        )
-        count = len(self.draft.organizations if event.part.organization else self.draft.clusters)
-        index = next((i for i in range(count) if self.draft.get((section_id, i, "name")) == name), 0)
+        section_id: Literal["organizations", "clusters"] = "organizations" if event.part.organization else "clusters"
+        names, name = self.draft.list_names(section_id), event.part.organization or event.part.cluster
+        index = names.index(name) if name in names else 0
         if self.section_id == section_id:
             self.select_entry((section_id, index))
         else:
@@ -252,19 +251,16 @@ class StepScreen(BaseScreen):
 
     def complaint(self) -> str | None:
         """The reason why the step is not complete. None if it is; empty if a field shows the reason."""
-        forms = list(self.query(Form))
-        for form in forms:
-            form.strict = True
-            form.judge()
-        own_errors = questions.errors_of(self.section, self.draft, self.draft.judge())
+        form = self.query_one(Form)
+        form.strict = True
+        form.judge()
+        own_errors = questions.errors_of(self.section, self.draft)
         if not own_errors:
             return None
-        for form in forms:
-            row = form.wrong()
-            if row is not None:
-                self.set_focus(row.control)
-                row.scroll_visible(animate=False)
-                return ""
+        if (row := form.wrong()) is not None:
+            self.set_focus(row.control)
+            row.scroll_visible(animate=False)
+            return ""
         return own_errors[0].message
 
     def action_next(self) -> None:
@@ -275,14 +271,10 @@ class StepScreen(BaseScreen):
         if message is not None:
             return
         self.app.clear_notifications()
-        if self.editing:
-            self.dismiss()
-            return
-        ids = [section.id for section in questions.SECTIONS]
-        self.go(ids[ids.index(self.section_id) + 1])
+        self.visit(questions.SECTIONS[self._position + 1].id)
 
     def visit(self, section_id: str) -> None:
-        """Go to a step that the user clicked. If the review opened this one, return there first."""
+        """Go to a step that the user has chosen. If the review opened this one, return there first."""
         if self.editing:
             self.dismiss()
         elif section_id != self.section_id:
@@ -321,8 +313,7 @@ class StepScreen(BaseScreen):
         return super().check_action(action, parameters)
 
     async def action_more(self) -> None:
-        for form in self.query(Form):
-            await form.toggle()
+        await self.query_one(Form).toggle()
 
     def action_review(self) -> None:
         """Go to the review. It lists errors and leads back to them."""
@@ -331,18 +322,13 @@ class StepScreen(BaseScreen):
         else:
             self.go("review")
 
-    def action_save(self) -> None:
-        self.save()
-
-    def save(self, after: Callable[[], None] | None = None) -> None:
+    def action_save(self, after: Callable[[], None] | None = None) -> None:
         """Save the preset, then call `after`."""
         PresetSaver(self.app, self.setup, after, on_change=partial(self.call_later, self.answered, ())).save()
 
 
 def screen_of(section_id: str, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
     """The screen of a section, made now."""
-    from importlib import import_module
-
     module = import_module(f"bevel_tui.ui.wizard.{section_id}")
     step_screen: StepScreen = getattr(module, f"{section_id.capitalize()}Screen")(setup, editing=editing, focus=focus)
     return step_screen

@@ -5,27 +5,29 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import ClassVar
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from bevel_tui import api
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.problem import Problem
-from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.problems import draw_problem, from_error
 from bevel_tui.views.state_labels import Line, draw_sign
 from bevel_tui.views.text_width import Canvas, command, wrap
 
+_HELP = "Press y to copy the command that does the same without screens."
 
-class TaskScreen(BaseScreen):
+
+class TaskScreen(TextScreen):
     """Runs `work`, which gets this screen and returns the sentence for its success. `command` does the same without screens.
 
     The user cannot leave while it runs, because the work may have stopped nodes that it must start again.
     """
 
+    IS_LOG = True
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("c", "cancel", "Cancel", id="task.cancel", tooltip="Stop at the next safe point"),
         Binding("y", "copy", "Copy", id="task.copy", tooltip="Copy the equivalent command"),
@@ -41,9 +43,8 @@ class TaskScreen(BaseScreen):
         can_stop: bool = True,
         simulated: bool = False,
     ) -> None:
-        super().__init__()
-        self.heading, self._network, self._command, self._work = title, network, command, work
-        self._can_stop, self._simulated = can_stop, simulated
+        super().__init__(with_help(Lines(id="task", title=title), _HELP), network, simulated=simulated)
+        self.heading, self._command, self._work, self._can_stop = title, command, work, can_stop
         self.cancel = api.Cancellation()
         #: ``running``, ``ok`` or ``failed``
         self.state = "running"
@@ -51,14 +52,7 @@ class TaskScreen(BaseScreen):
         self._entries: list[Line] = []
         self._problem: Problem | None = None
 
-    def body(self) -> ComposeResult:
-        yield with_help(
-            Lines(id="task", title=self.heading), "Press y to copy the command that does the same without screens."
-        )
-
     def on_mount(self) -> None:
-        self.header.network, self.header.simulated = self._network, self._simulated
-        self.set_focus(self.query_one("#task"))
         self.run_worker(self._carry_out(), name="task")
 
     async def _carry_out(self) -> None:
@@ -66,29 +60,25 @@ class TaskScreen(BaseScreen):
             self.state, self._headline = "ok", await self._work(self)
         except BevelError as error:
             self.state, self._headline, self._problem = "failed", error.message, from_error(error)
-        self.on_lines_resized()
+        self.redraw()
         self.refresh_bindings()
 
     def tell(self, text: str | Line) -> None:
         """Add a result."""
         self._entries.append(((text, ""),) if isinstance(text, str) else text)
-        self.on_lines_resized()
+        self.redraw()
 
     def warn(self, text: str) -> None:
         """Add a remark."""
         self.tell(((text, "yellow"),))
 
-    def on_lines_resized(self) -> None:
-        for box in self.query("#task").results(Lines):
-            canvas = Canvas(box.room)
-            lines = [(("The equivalent command", "dim"),), *command(canvas, self._command), ()]
-            lines += [line for entry in self._entries for line in wrap(canvas, *entry, hang=4)]
-            lines += [()] if self._entries else []
-            if self._problem is not None:
-                lines += draw_problem(self._problem, canvas)
-            else:
-                lines += wrap(canvas, draw_sign(self.state), (self._headline, "bold"))
-            box.show(lines, tail=True)
+    def draw(self, canvas: Canvas) -> list[Line]:
+        lines = [(("The equivalent command", "dim"),), *command(canvas, self._command), ()]
+        lines += [line for entry in self._entries for line in wrap(canvas, *entry, hang=4)]
+        lines += [()] if self._entries else []
+        if self._problem is not None:
+            return lines + draw_problem(self._problem, canvas)
+        return lines + wrap(canvas, draw_sign(self.state), (self._headline, "bold"))
 
     def unsaved(self) -> str | None:
         """A sentence about the work that quitting would interrupt."""

@@ -70,9 +70,8 @@ def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[Network
 
 def _summarize(facts: NetworkFacts, state: NetworkState, snapshot: Snapshot, diagnosis: Diagnosis) -> NetworkSummary:
     # other contexts of the kubeconfig say nothing about this network
-    snapshot = replace(
-        snapshot, clusters=tuple(cluster for cluster in snapshot.clusters if cluster.cluster in facts.clusters)
-    )
+    own_clusters = tuple(cluster for cluster in snapshot.clusters if cluster.cluster in facts.clusters)
+    snapshot = replace(snapshot, clusters=own_clusters)
     rows = overview(snapshot, diagnosis, unfinished=list_unfinished({facts.name: state}))
     problems = [root for root in diagnosis.roots if root.severity != "info" and root.cluster in facts.clusters]
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
@@ -108,9 +107,8 @@ def draw_nodes(nodes: Sequence[NodeRow], canvas: Canvas) -> list[Line]:
         place, (state, words, _) = node.organization.place, node.condition
         name = (f"{glyph(state)} {node.name}", "" if state == "ok" else style(state))
         height = "" if node.height is None else str(node.height)
-        table.append(
-            [name, (place.organization or "", ""), (place.cluster, "dim"), (words, style(state)), (height, "")]
-        )
+        cells = [(place.organization or "", ""), (place.cluster, "dim"), (words, style(state)), (height, "")]
+        table.append([name, *cells])
     more: list[Line] = [((f"  and {len(nodes) - len(shown)} more", "dim"),)] if len(shown) < len(nodes) else []
     return [*_align(table, canvas), *more] if shown else []
 

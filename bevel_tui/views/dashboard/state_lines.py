@@ -43,6 +43,5 @@ def _draw_state(state: NetworkState, name: str, note: str, canvas: Canvas) -> li
     line = (badge, (f"  {name}{state.sentence}", "bold"), (f": {state.reason}" if state.reason else "", ""))
     room = canvas.width - measure(line)
     if len(note) + 2 <= room:
-        line_with_note = (*line, (note.rjust(room), "cyan" if state.action == RESUME else "dim"))
-        return [canvas.fit(*line_with_note)]
+        return [canvas.fit(*line, (note.rjust(room), "cyan" if state.action == RESUME else "dim"))]
     return wrap(canvas, *line, hang=len(badge[0]) + 2)

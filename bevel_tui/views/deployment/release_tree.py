@@ -92,10 +92,10 @@ class _ReleaseObjects:
         finding = self._findings.get(("Release", namespace, name))
         if application:
             note = f"applied by {MANAGER}: {application}"
+        elif not status and self._cluster.knows("Secret"):
+            state, note = "skipped", "not installed"
         elif not status:
-            state, note = (
-                ("skipped", "not installed") if self._cluster.knows("Secret") else (state, "release not readable")
-            )
+            note = "release not readable"
         elif status in ("failed", "superseded") or (finding is not None and finding.severity == "error"):
             state = "failed"
         elif status != "deployed":

@@ -124,21 +124,15 @@ def _describe_dns(cluster: ClusterProgress, state: str) -> Phase:
 def _describe_checks(view: RunView, cluster: str, steps: Sequence[StepView], state: str) -> Phase:
     if retried := sum(_counts_for(attempt.result, cluster) for attempt in view.list_failing_links()):
         return Phase(CHECKS, "warning", f"retrying {retried}")
-    passed, failed = _count_checks(view, cluster)
-    if failed:
+    results = [check for check in view.checks if _counts_for(check, cluster)]
+    passed = sum(check.status in ("ok", "warning") and check.category != "exposure" for check in results)
+    if failed := sum(check.status == "failed" for check in results):
         return Phase(CHECKS, "failed", f"{failed} failed, {passed} passed")
     if state == "failed":
         return Phase(CHECKS, state, "failed")
     if not passed:  # the step begins by waiting for the nodes
         return Phase(CHECKS, PLANNED if state == "running" else state)
     return Phase(CHECKS, state if all(step.ended for step in steps) else "running", f"{passed} passed")
-
-
-def _count_checks(view: RunView, cluster: str) -> tuple[int, int]:
-    """(passed, failed)."""
-    results = [check for check in view.checks if _counts_for(check, cluster)]
-    passed = sum(check.status in ("ok", "warning") and check.category != "exposure" for check in results)
-    return passed, sum(check.status == "failed" for check in results)
 
 
 def _counts_for(check: CheckResult, cluster: str) -> bool:

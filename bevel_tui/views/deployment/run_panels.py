@@ -1,4 +1,4 @@
-"""The texts below the drawing of a run and beside its tree: what the user must do, the result, and the details of a step.
+"""The texts below the drawing of a run and beside its tree: the result, and the details of a step.
 
 Texts are wrapped and never cut, because remedies must stay complete.
 """
@@ -14,33 +14,15 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.deployment.run_problems import (
-    draw_records,
-    list_failed_checks,
-    list_run_problems,
-    list_step_problems,
-)
+from bevel_tui.views.deployment.run_problems import TALL, list_step_problems
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import state_answer
-from bevel_tui.views.problems import draw_problem, draw_problem_frame
+from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, draw_sign, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap, wrap_fact
 from bevel_tui.views.time_formats import clock, duration, time_of_day
-
-#: lines above which a canvas has room for evidence and for an example call
-_TALL = 14
-
-
-def draw_needs(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
-    """A frame for each problem and for the DNS records to create. Empty if the user has nothing to do."""
-    titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
-    evidence = len(titled) == 1 and canvas.height > _TALL
-    lines = [
-        line for title, each in titled for line in draw_problem_frame(each, canvas, evidence=evidence, title=title)
-    ]
-    return lines + draw_records(view, canvas, now)
 
 
 def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Line]:
@@ -75,15 +57,14 @@ def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
     if state == "failed":
         return [*lines, *ledger_line(ledger(view.checks), canvas, is_explained=True)]
     if (line := ledger(view.checks)) is not None:
-        state = choose_ledger_state(line)
-        lines += wrap(canvas, draw_sign(state), f"Ledger {line.summary}")
+        lines += wrap(canvas, draw_sign(choose_ledger_state(line)), f"Ledger {line.summary}")
     return lines
 
 
 def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
     """One address of each organization."""
     endpoints = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main]
-    shown = endpoints[: 8 if canvas.height > _TALL else 3]
+    shown = endpoints[: 8 if canvas.height > TALL else 3]
     width = max((len(endpoint.organization) for endpoint in shown), default=0) + 2
     lines = [line for each in shown for line in wrap_fact(canvas, each.organization.ljust(width), each.url)]
     if len(endpoints) > len(shown):
@@ -93,7 +74,7 @@ def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
 
 def _draw_example(example: str, canvas: Canvas) -> list[Line]:
     """Only a large terminal has the call. The key for copying has it, too."""
-    has_room = canvas.height > _TALL and all(len(part) + 4 <= canvas.width for part in example.split())
+    has_room = canvas.height > TALL and all(len(part) + 4 <= canvas.width for part in example.split())
     return [(), *command(canvas, example, indent=0)] if example and has_room else []
 
 
@@ -130,9 +111,10 @@ def describe_step(
     if not step_problems:
         lines += wrap_fact(canvas, "reason: ", step.reason or "")
     for problem in step_problems:
-        lines += (
-            [(), *draw_problem(replace(problem, places=()), canvas)] if problems else _draw_evidence(problem, canvas)
-        )
+        if problems:
+            lines += [(), *draw_problem(replace(problem, places=()), canvas)]
+        else:
+            lines += _draw_evidence(problem, canvas)
     lines += _list_resources(step, canvas)
     latest = [] if step_problems else history(step, canvas, zone)  # its last entries repeat the cause
     for title, more in (("Latest", latest), ("Logs", logs(step, canvas, zone))):

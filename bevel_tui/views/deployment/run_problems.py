@@ -12,7 +12,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_topics import name_place
 from bevel_tui.views.host_table import list_check_problems
-from bevel_tui.views.problems import from_check, from_finding, from_run, merge_equal
+from bevel_tui.views.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
 from bevel_tui.views.run_parts import BAD, StepView, refused
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, glyph, plural, style
@@ -29,6 +29,22 @@ _CREATORS = {
 _SANDBOX_DELAY = 15.0
 _HELD_BACK = "The sandbox has not created them, as with the fault record-missing. Its name server accepts nsupdate."
 _CHECK_TITLES = {"error": "A check has failed", "warning": "A check warns"}
+#: lines above which a canvas has room for evidence and for an example call
+TALL = 14
+
+
+def draw_needs(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
+    """A frame for each problem and for the DNS records to create. Empty if the user has nothing to do."""
+    titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
+    lines: list[Line] = []
+    for title, problem in titled:
+        lines += draw_problem_frame(problem, canvas, evidence=len(titled) == 1 and canvas.height > TALL, title=title)
+    by_actor: dict[str, list[DnsWaiting]] = {}  # each party that creates records gets a frame
+    for event in list_open_domains(view):
+        by_actor.setdefault("sandbox" if _is_rehearsed(view, event) else event.mode, []).append(event)
+    for actor, events in by_actor.items():
+        lines += _frame_records(view, actor, events, canvas, now)
+    return lines
 
 
 def list_step_problems(step: StepView) -> list[Problem]:
@@ -47,17 +63,10 @@ def list_run_problems(view: RunView) -> list[Problem]:
     if finished is not None and finished.exit_code == 0:
         return []
     problems = [from_finding(finding) for step, finding in view.open_findings if step is None]
-    if finished is None or not refused(
-        finished
-    ):  # the error of a refusal has the details, such as the output of a build
+    if finished is None or not refused(finished):  # a refusal's error has the details, such as a build's output
         problems += _list_problems_of_steps(view)
-    if (
-        not problems
-        and finished is not None
-        and finished.error
-        and finished.outcome not in ("interrupted", "unreachable")
-    ):
-        problems = [from_run(finished)]
+    if finished is not None and finished.error and finished.outcome not in ("interrupted", "unreachable"):
+        problems = problems or [from_run(finished)]
     return sorted(merge_equal(problems), key=lambda problem: problem.severity != "error")
 
 
@@ -122,7 +131,7 @@ def write_sandbox_update(view: RunView) -> str:
     """A command that sends the missing records to the name server of simulated clusters. Empty for other clusters."""
     from bevel_tui.reachability.dns import record_formats
 
-    domains = [each for each in list_open_domains(view) if each.mode == "manual" and each.cluster in view.simulated]
+    domains = [domain for domain in list_open_domains(view) if _is_rehearsed(view, domain)]
     host, _, port = next((server for each in domains for server in each.servers), "").rpartition(":")
     if not host.startswith("127."):
         return ""
@@ -134,13 +143,8 @@ def write_sandbox_update(view: RunView) -> str:
     return f"nsupdate <<'END'\nserver {host} {port}\n{record_formats.render_changes(changes, 'nsupdate')}\nEND"
 
 
-def draw_records(view: RunView, canvas: Canvas, now: float) -> list[Line]:
-    """The records that a run waits for, in one frame for each party that creates them, and the answers so far."""
-    by_actor: dict[str, list[DnsWaiting]] = {}
-    for event in list_open_domains(view):
-        is_rehearsed = event.mode == "manual" and event.cluster in view.simulated
-        by_actor.setdefault("sandbox" if is_rehearsed else event.mode, []).append(event)
-    return [line for actor, events in by_actor.items() for line in _frame_records(view, actor, events, canvas, now)]
+def _is_rehearsed(view: RunView, domain: DnsWaiting) -> bool:
+    return domain.mode == "manual" and domain.cluster in view.simulated
 
 
 def _frame_records(view: RunView, actor: str, events: Sequence[DnsWaiting], canvas: Canvas, now: float) -> list[Line]:

@@ -7,27 +7,16 @@ from datetime import tzinfo
 
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.deployment.run_topics import (
-    CHECKS,
-    CLUSTER,
-    DNS,
-    GATEWAY,
-    IMAGES,
-    SETUP,
-    assign_topics,
-    order_titles,
-)
+from bevel_tui.views.deployment.run_topics import describe_work
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, Span, glyph, plural, style, word
-from bevel_tui.views.text_width import Canvas, draw_headline, measure, wrap
+from bevel_tui.views.text_width import Canvas, draw_headline, measure, wrap_badge
 from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 _DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
 _NOUNS = {"deploy": "Deployment", "destroy": "Removal", "check": "Check"}
 _REASONS = {"failed": "the run failed", "timed-out": "the time limit was reached", "interrupted": "interrupted"}
-_IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "CAs", "Genesis": "the genesis"}
 
 
 def _state_run(view: RunView) -> tuple[str, str, str]:
@@ -49,25 +38,7 @@ def _state_run(view: RunView) -> tuple[str, str, str]:
         return "failed", "A step has failed. The other steps go on", "Action needed"
     if any(view.is_left_to_user(event) for event in view.list_awaited_domains()):
         return "warning", "Create the DNS records. The deployment then goes on", ""
-    return "running", f"{noun} is waiting for DNS records" if view.list_awaited_domains() else _describe_work(view), ""
-
-
-def _describe_work(view: RunView) -> str:
-    topics = assign_topics(view)
-    running = {topics[step.id].title for step in view.list_steps("running")}
-    if CLUSTER in running:
-        return "Starting the clusters on this machine"
-    if view.started is None:
-        return "Connecting to the clusters"
-    if IMAGES in running:
-        return "Building the image of your code"
-    if all(step.started is None for step in view.steps.values()):
-        return "Reading the clusters and the charts"
-    if running == {CHECKS} or view.command == "check":
-        return "Checking whether the network can be reached"
-    titles = [title for title in order_titles(view, topics) if title in running and title != CHECKS]
-    subjects = join_names([_IN_A_SENTENCE.get(title, title.lower()) for title in titles[:3]]) or "the network"
-    return f"{'Removing' if view.command == 'destroy' else 'Deploying'} {subjects}"
+    return "running", f"{noun} is waiting for DNS records" if view.list_awaited_domains() else describe_work(view), ""
 
 
 def state_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
@@ -155,8 +126,7 @@ def draw_progress(
 def draw_past_result(view: RunView, finished: RunFinished, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
     """The result of a run with its time, and without a state: the network may have changed since."""
     badge = f" RESULT OF {time_of_day(finished.time, zone)} ", "reverse"
-    sentence = state_result(view, finished, names_network=False)[1]
-    return wrap(canvas, badge, f"  {sentence}", hang=len(badge[0]) + 2)
+    return wrap_badge(canvas, badge, state_result(view, finished, names_network=False)[1], "")
 
 
 def _describe_time(view: RunView, now: float) -> str:
@@ -178,7 +148,7 @@ def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Lin
             sentence = f"{network.sentence}: {_REASONS[view.finished.outcome]}"
         elif network.name == "stopped":
             sentence = network.sentence
-    return wrap(canvas, badge, (f"  {sentence}", "bold"), hang=len(badge[0]) + 2)
+    return wrap_badge(canvas, badge, sentence)
 
 
 def _draw_bar(view: RunView, cells: int, canvas: Canvas) -> list[Span]:

@@ -11,6 +11,7 @@ from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
@@ -19,6 +20,7 @@ CLUSTER, IMAGES, GATEWAY, DNS, SETUP, CHECKS = "Cluster", "Images", "Gateway", "
 _BY_KIND = {"cluster": CLUSTER, "image": IMAGES, "address": GATEWAY, "dns": DNS, "check": CHECKS}
 _BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "Genesis", "keys": "Keys", "key": "Keys"}
 _FIRST = (CLUSTER, IMAGES, GATEWAY, DNS)
+_IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "CAs", "Genesis": "the genesis"}
 
 
 class RunTopic(NamedTuple):
@@ -82,6 +84,25 @@ def order_titles(view: RunView, topics: Mapping[str, RunTopic]) -> tuple[str, ..
     return tuple(sorted(titles, key=lambda title: _FIRST.index(title) if title in _FIRST else 4 + (title == CHECKS)))
 
 
+def describe_work(view: RunView) -> str:
+    """A sentence about the topics of the running steps."""
+    topics = assign_topics(view)
+    running = {topics[step.id].title for step in view.list_steps("running")}
+    if CLUSTER in running:
+        return "Starting the clusters on this machine"
+    if view.started is None:
+        return "Connecting to the clusters"
+    if IMAGES in running:
+        return "Building the image of your code"
+    if all(step.started is None for step in view.steps.values()):
+        return "Reading the clusters and the charts"
+    if running == {CHECKS} or view.command == "check":
+        return "Checking whether the network can be reached"
+    titles = [title for title in order_titles(view, topics) if title in running and title != CHECKS]
+    subjects = join_names([_IN_A_SENTENCE.get(title, title.lower()) for title in titles[:3]]) or "the network"
+    return f"{'Removing' if view.command == 'destroy' else 'Deploying'} {subjects}"
+
+
 def name_step(step: StepView) -> str:
     """The name of a release, or what another step does."""
     if step.kind == "handoff":
@@ -100,9 +121,7 @@ def name_place(step: StepView) -> str:
     """A step with its owner, such as ``peer0 of carrier`` or ``haproxy in east``."""
     if step.kind == "cluster":
         return f"kind cluster in {step.cluster}"
-    if step.kind in ("handoff", "image") or (
-        step.organization is not None and step.organization in step.label.split("-")
-    ):
+    if step.kind in ("handoff", "image") or step.organization in step.label.split("-"):
         return name_step(step)
     if step.organization is None:
         return f"{name_step(step)} in {step.cluster}"

@@ -39,10 +39,8 @@ def render(facts: Mapping[str, object]) -> str:
         "Versions": _list_versions(report),
         "Notices": "\n".join(f"- {notice['level']}: {text(notice['text'])}" for notice in report.parts("notices")),
     }
-    return (
-        "\n\n".join([_write_head(report), *(f"## {title}\n\n{body}" for title, body in sections.items() if body)])
-        + "\n"
-    )
+    parts = [_write_head(report), *(f"## {title}\n\n{body}" for title, body in sections.items() if body)]
+    return "\n\n".join(parts) + "\n"
 
 
 def text(value: object) -> str:
@@ -131,9 +129,8 @@ def _draw_timeline(report: JsonView) -> str:
     for step in report.parts("timeline"):
         if step["begin"] is not None:
             times = duration(step["begin"]), duration(step["seconds"])
-            rows.append(
-                (*times, step["cluster"], step["label"], word(step["state"]), "yes" if step["critical"] else "")
-            )
+            mark = "yes" if step["critical"] else ""
+            rows.append((*times, step["cluster"], step["label"], word(step["state"]), mark))
     body = table(("After", "Took", "Cluster", "Step", "State", "Critical path"), rows)
     path = " -> ".join(f"{text(part['step'])} ({duration(part['seconds'])})" for part in report.parts("critical_path"))
     return f"Critical path: {path}\n\n{body}" if path else body

@@ -70,11 +70,8 @@ def render(run_facts: Mapping[str, object]) -> str:
     headline = f"{_COMMANDS.get(report['command'], 'Run')} {OUTCOMES[report['outcome']]}"
     colour = {"ok": "ok", "unfinished": "busy", "interrupted": "warn"}.get(report["outcome"], "bad")
     when = report.text("started").replace("T", " ").replace("+00:00", " UTC")
-    facts = [
-        f"{report['platform'].capitalize()} network" if report["platform"] else "",
-        when,
-        duration(report["duration"]),
-    ]
+    platform = f"{report['platform'].capitalize()} network" if report["platform"] else ""
+    facts = [platform, when, duration(report["duration"])]
     parts = [
         f"<h1>{escape_text(name)}</h1>",
         f'<p class="dim">{escape_text(" · ".join(filter(None, facts)))}</p>',
@@ -84,10 +81,8 @@ def render(run_facts: Mapping[str, object]) -> str:
         state = f'<b class="{_state_colour(works["status"])}">{word(works["status"])}</b>'
         parts.append(f"<p><b>Ledger</b> {state}: {escape_text(works['summary'])}</p>")
     if report["simulated"]:
-        names = ", ".join(report["simulated"])
-        parts.append(
-            f'<div class="card"><b>Rehearsal.</b> Simulated clusters: {escape_text(names)}. No containers were started.</div>'
-        )
+        note = f"Simulated clusters: {escape_text(', '.join(report['simulated']))}. No containers were started."
+        parts.append(f'<div class="card"><b>Rehearsal.</b> {note}</div>')
     parts += [
         _main_numbers(report),
         _drawing_section(report),
@@ -233,6 +228,7 @@ def _timeline_section(report: JsonView) -> str:
 
 def _list_support_details(report: JsonView) -> list[str]:
     resolved = [(f["code"], f["cause"]) for f in report.parts("findings") if not f.flag("open")]
+    skipped = [(s["step"], s.text("reason")) for s in report.parts("skipped")]
     handoffs = [
         (h["bytes"], ", ".join(h.texts("held_back")) or "nothing", f"{h['source']} to {h['target']}")
         for h in report.parts("handoffs")
@@ -242,9 +238,7 @@ def _list_support_details(report: JsonView) -> list[str]:
     run = [(title, report[key]) for title, key in keys.items() if report.text(key)]
     return [
         _fold_table("Resolved problems", ("Code", "Cause"), resolved),
-        _fold_table(
-            "Skipped steps", ("Step", "Reason"), [(s["step"], s.text("reason")) for s in report.parts("skipped")]
-        ),
+        _fold_table("Skipped steps", ("Step", "Reason"), skipped),
         _fold_table("Public material exchanged between clusters", ("Bytes", "Held back", "From and to"), handoffs),
         _fold_table("Charts", ("Chart", "Version", "Source and digest"), charts),
         _fold_table("Notices", ("Level", "Text"), [(n["level"], n["text"]) for n in report.parts("notices")]),

@@ -58,7 +58,9 @@ def journal(run: str | None) -> Path:
             if candidate.is_file():
                 return candidate
     names = {path.parent.name: path for path in reversed(locations.list_journals())}
-    matches = list(names)[-1:] if run is None else _match_runs(run, list(names))
+    if run in names:
+        return names[run]
+    matches = list(names)[-1:] if run is None else [name for name in names if name.startswith(run)]
     if len(matches) > 1:
         raise BevelError(
             Code.USAGE, f"{len(matches)} runs begin with {run}", remedy=f"Name one: {', '.join(matches[-8:])}"
@@ -68,10 +70,6 @@ def journal(run: str | None) -> Path:
         message = f"run {run} was not found" if run else "there are no runs yet"
         raise BevelError(Code.USAGE, message, remedy=f"Runs are stored in {locations.runs()}; {hint}.")
     return names[matches[0]]
-
-
-def _match_runs(run: str, names: list[str]) -> list[str]:
-    return [run] if run in names else [name for name in names if name.startswith(run)]
 
 
 def events(path: Path) -> Iterator[AnyEvent]:

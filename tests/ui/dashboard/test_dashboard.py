@@ -339,7 +339,6 @@ async def test_read_only_offers_nothing() -> None:
 
 async def test_releases_of_argo_cd_are_named_and_not_changed() -> None:
     async with dashboard(Played(argocd())) as (pilot, source):
-        assert source.overview is not None
         place = source.overview.clusters[0].organizations[0].place
         pilot.app.push_screen(PlaceScreen(source, place))
         await settle(pilot)
@@ -372,7 +371,7 @@ async def test_what_keeps_it_from_beginning_is_said(snapshot: Compare) -> None:
 
 async def test_an_object_that_cannot_be_read() -> None:
     async with dashboard(Played(healthy())) as (pilot, source):
-        pilot.app.push_screen(ObjectScreen(source, "east", "ConfigMap", "supplychain-bes", "gone"))
+        pilot.app.push_screen(ObjectScreen(source, ScreenSubject("east", "ConfigMap", "supplychain-bes", "gone")))
         await settle(pilot)
         screen = pilot.app.screen
         assert text(screen, "yaml") == "ConfigMap gone cannot be read: forbidden"

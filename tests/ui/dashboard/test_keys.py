@@ -12,7 +12,7 @@ from textual.widgets import ContentSwitcher, DataTable, Input, Log, Tree
 from bevel_tui import locations
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import Finding
-from bevel_tui.ui.dashboard import network_screen
+from bevel_tui.ui.dashboard import overview_screen
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
@@ -20,6 +20,7 @@ from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.help_screen import HelpScreen
 from bevel_tui.ui.widgets.dialog import Dialog
+from bevel_tui.views.objects import ScreenSubject
 from tests.ui.dashboard.recorded import JOB, POD, Played, checked, healthy, image_gone, job_failed
 from tests.ui.dashboard.test_dashboard import dashboard, drawn, text
 from tests.ui.snapshot import picture, settle
@@ -180,7 +181,8 @@ async def test_logs_are_filtered_and_show_times_on_demand():
 
 async def test_one_container_is_chosen():
     async with dashboard(Played(healthy())) as (pilot, source):
-        pilot.app.push_screen(ObjectScreen(source, "east", "StatefulSet", "supplychain-bes", POD[:-2], tab="logs"))
+        workload = ScreenSubject("east", "StatefulSet", "supplychain-bes", POD[:-2])
+        pilot.app.push_screen(ObjectScreen(source, workload, tab="logs"))
         await settle(pilot)
         screen = pilot.app.screen
         if len(screen._followed) < 2:
@@ -228,7 +230,7 @@ async def test_the_copied_prompt_has_the_finding_and_no_secret(monkeypatch):
     async def read_secret_values(snapshot, kubeconfig):
         return ("hyperledger/besu:23.10.99",)
 
-    monkeypatch.setattr(network_screen, "read_secret_values", read_secret_values)
+    monkeypatch.setattr(overview_screen, "read_secret_values", read_secret_values)
     async with dashboard(Played(image_gone())) as (pilot, _):
         await press(pilot, "A", "enter")
         assert "POD-IMG-NOTFOUND" in pilot.app.clipboard

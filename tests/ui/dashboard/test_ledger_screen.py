@@ -56,13 +56,18 @@ ENTRIES = [
 ]
 
 
-async def play(network: Any, query: Any) -> Any:
+async def play(network: Any, query: Any, **_options: Any) -> Any:
     for entry in ENTRIES:
         yield entry
     await asyncio.Event().wait()
 
 
-async def refuse(network: Any, query: Any) -> Any:
+@pytest.fixture(autouse=True)
+def _play_the_ledger(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ledger_screen, "follow_ledger", play)
+
+
+async def refuse(network: Any, query: Any, **_options: Any) -> Any:
     raise BevelError(Code.ACCESS_DENIED, "The ledger cannot be read: pods are not allowed.", remedy="Allow them.")
     yield
 
@@ -79,14 +84,14 @@ async def open_screen(pilot: Pilot[Any]) -> LedgerScreen:
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_ledger_shows_nodes_activity_and_blocks(size: tuple[int, int], snapshot: Compare) -> None:
-    screen = LedgerScreen(load("besu-haproxy"), follow=play)
+    screen = LedgerScreen(load("besu-haproxy"))
     async with running(BevelApp(screen, clock=lambda: T0), size) as pilot:
         await open_screen(pilot)
         snapshot(pilot, "ledger")
 
 
 async def test_enter_opens_a_transaction_and_y_copies_it(snapshot: Compare) -> None:
-    async with running(BevelApp(LedgerScreen(load("besu-haproxy"), follow=play), clock=lambda: T0), (80, 24)) as pilot:
+    async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         screen = await open_screen(pilot)
         await pilot.press("slash", *"reverted", "enter")
         await settle(pilot)
@@ -104,8 +109,9 @@ async def test_enter_opens_a_transaction_and_y_copies_it(snapshot: Compare) -> N
         assert pilot.app.clipboard == TRANSFER.id
 
 
-async def test_ledger_that_cannot_be_read_says_why() -> None:
-    app = BevelApp(LedgerScreen(load("besu-haproxy"), follow=refuse), clock=lambda: T0)
+async def test_ledger_that_cannot_be_read_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ledger_screen, "follow_ledger", refuse)
+    app = BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0)
     async with running(app, (120, 40)) as pilot:
         await open_screen(pilot)
         assert "pods are not allowed. Allow them." in picture(pilot.app)
@@ -115,14 +121,14 @@ async def test_ledger_of_simulated_clusters_is_marked() -> None:
     async def find_simulated() -> bool:
         return True
 
-    screen = LedgerScreen(load("besu-haproxy"), follow=play, find_simulated=find_simulated)
+    screen = LedgerScreen(load("besu-haproxy"), find_simulated=find_simulated)
     async with running(BevelApp(screen, clock=lambda: T0), (80, 24)) as pilot:
         await open_screen(pilot)
         assert "simulated" in picture(pilot.app).splitlines()[0]
 
 
 async def test_empty_blocks_are_folded_until_e_is_pressed() -> None:
-    async with running(BevelApp(LedgerScreen(load("besu-haproxy"), follow=play), clock=lambda: T0), (80, 24)) as pilot:
+    async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         table = (await open_screen(pilot)).query_one("#ledger-blocks", Table)
         assert table.row_count == 11 + 20
         await pilot.press("z")
@@ -136,7 +142,7 @@ async def test_a_hash_that_is_not_listed_is_asked_of_the_nodes(monkeypatch: pyte
         return old if name == old.id else None
 
     monkeypatch.setattr(ledger_screen, "open_ledger_entry", open_entry)
-    async with running(BevelApp(LedgerScreen(load("besu-haproxy"), follow=play), clock=lambda: T0), (80, 24)) as pilot:
+    async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         await open_screen(pilot)
         await pilot.press("slash")
         await settle(pilot)
