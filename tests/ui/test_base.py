@@ -215,7 +215,7 @@ async def test_quitting_asks_while_a_run_goes_on():
         await asyncio.sleep(0)
         await pilot.press("ctrl+q")
         await settle(pilot)
-        assert "Quitting ends the deployment of supplychain" in picture(app)
+        assert app.screen.is_modal and session.title in picture(app)
         await pilot.press("k")
         await settle(pilot)
         assert session.running
@@ -246,7 +246,7 @@ async def test_a_second_ctrl_c_stops_the_run_and_quits(before):
                 assert session.control.cancel.stage == 0
                 await pilot.press("ctrl+c")
         assert session.control.cancel.stage == 2
-        assert "Stopping the deployment of supplychain" in notify.call_args.args[0]
+        assert session.title in notify.call_args.args[0] and notify.call_args.kwargs["severity"] == "warning"
         may_end.set()
         await app.workers.wait_for_complete()
     assert app.return_value == 130

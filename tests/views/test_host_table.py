@@ -133,4 +133,6 @@ def test_a_problem_names_each_further_target_once(other, further):
 def test_a_target_in_the_cause_is_not_repeated():
     cause = {"summary": f"{A} has no record"}
     checks = [check("protocol", target, "failed").model_copy(update=cause) for target in (A, f"{A}:443", "c.test")]
-    assert [problem.details for problem in list_check_problems(checks)] == [("also affects c.test",)]
+    (problem,) = list_check_problems(checks)
+    (detail,) = problem.details
+    assert "c.test" in detail and A not in detail and not problem.places

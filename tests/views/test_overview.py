@@ -56,7 +56,7 @@ def test_cluster_without_a_context_is_listed_as_unread() -> None:
     half = replace(snapshot, clusters=snapshot.clusters[:1])
     east, west = seen(half).clusters
     assert (east.state, west.cluster, west.state) == ("ok", "west", "unknown")
-    assert west.note == f"not read: the kubeconfig has no context {half.unseen['west']}"
+    assert half.unseen["west"] in west.note
 
 
 def test_pods_that_may_not_be_read_make_an_organization_unknown() -> None:

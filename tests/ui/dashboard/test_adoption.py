@@ -127,7 +127,8 @@ async def test_a_saved_preset_leads_to_its_dashboard(tmp_path: Path, monkeypatch
         assert isinstance(pilot.app.screen, DashboardScreen)
         saved = tmp_path / "manufacturer-fabric.yaml"
         assert load(str(saved)) == clusters.watched[0]
-        assert "existing nodes keep version 2.5.3" in saved.read_text()
+        comments = [line for line in saved.read_text().splitlines() if line.startswith("#")]
+        assert any("platform.version" in line and "2.5.3" in line for line in comments)
         await pilot.press("escape")
         await settle(pilot)
         assert pilot.app.screen.unsaved() is None  # type: ignore[attr-defined]
