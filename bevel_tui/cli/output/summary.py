@@ -33,7 +33,8 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
     if finished is None:
         return
     printer.line(*describe_verdict(printer, view, finished))
-    (_print_failures if is_short else _print_everything)(printer, view, finished)
+    print_body = _print_failures if is_short else _print_everything
+    print_body(printer, view, finished)
     _print_next_steps(printer, next_steps)
 
 
