@@ -12,13 +12,12 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.text import address_names
-from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.fake_dns_admin import DnsAdministrator
 from bevel_tui.sandbox.fake_external_dns import FakeExternalDns
@@ -26,11 +25,11 @@ from bevel_tui.sandbox.gateway.controller import GatewayController
 from bevel_tui.sandbox.gateway.listeners import Gateways
 from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.sandbox.simulated_platforms import join_services, load_catalogue, load_programs, load_services
-from bevel_tui.sandbox.workloads import commands
 from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
 from bevel_tui.sandbox.workloads.shared_state import Follower, Site, World
 from bevel_tui.sandbox.workloads.simulator import Simulator
-from bevel_tui.tasks import gather_outcomes, stop_tasks
+from bevel_tui.sandbox.workloads.watch_cache import build_object
+from bevel_tui.tasks import gather_all, gather_or_stop, gather_outcomes, stop_tasks
 
 log = logging.getLogger(__name__)
 
@@ -49,9 +48,7 @@ class Descriptions:
 
     async def run(self) -> None:
         """Write after every change, until cancelled. A cluster that does not answer does not delay the others."""
-        async with asyncio.TaskGroup() as group:
-            for site in self.world.sites.values():
-                group.create_task(self._keep(site))
+        await gather_or_stop(*map(self._keep, self.world.sites.values()))
 
     async def _keep(self, site: Site) -> None:
         wake = self._wakes[site.name]
@@ -74,21 +71,11 @@ class Descriptions:
         )
         data = {CONFIGMAP_KEY: simulation.model_dump_json(indent=1)}
         config_map = site.view.get("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME)
-        if config_map is None and await self._create(site, data):
+        new_map = build_object("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME, data=data)
+        if config_map is None and await site.cluster_writer.create(new_map):
             return
         if KubeObject(config_map).data != data:
-            await site.cluster_writer.patch("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME, {"data": data})
-
-    async def _create(self, site: Site, data: Mapping[str, str]) -> bool:
-        created_config_map = await site.cluster_writer.create(
-            {
-                "apiVersion": "v1",
-                "kind": "ConfigMap",
-                "metadata": {"name": CONFIGMAP_NAME, "namespace": CONFIGMAP_NAMESPACE},
-                "data": dict(data),
-            }
-        )
-        return created_config_map is not None
+            await site.cluster_writer.update(new_map, data=data)
 
 
 class SandboxRuntime:
@@ -123,25 +110,13 @@ class SandboxRuntime:
                 self.world.names.add_zone(domain)
         for number, (name, client) in enumerate(clients.items(), start=1):
             self._simulators.append(Simulator(self.world, name, number, client, controllers=self.controllers))
-        await asyncio.gather(*(simulator.start() for simulator in self._simulators))
-        parts: tuple[Follower, ...] = (
-            self.gateways,
-            GatewayController(),
-            self.person,
-            self.external_dns,
-            *self.followers,
-        )
+        await gather_or_stop(*(simulator.start() for simulator in self._simulators))
+        parts: list[Follower] = [self.gateways, GatewayController(), self.person, self.external_dns, *self.followers]
         for simulator in self._simulators:
             for part in parts:
                 part.watch(simulator.site)
-        await asyncio.gather(*(self.descriptions.write(s.site) for s in self._simulators))
+        await gather_all(self.descriptions.write(simulator.site) for simulator in self._simulators)
         self._tasks = [asyncio.create_task(self.gateways.run()), asyncio.create_task(self.descriptions.run())]
-
-    async def command(
-        self, cluster: str, namespace: str, pod: str, container: str, command: Sequence[str]
-    ) -> CommandResult:
-        """Run a command in a container of a cluster."""
-        return await commands.run_command(self.world, cluster, namespace, pod, container, command)
 
     async def stop(self) -> None:
         """Stop the simulation. The clusters' objects are kept."""

@@ -8,7 +8,6 @@ that was deleted on purpose is not restored.
 
 from __future__ import annotations
 
-import asyncio
 import logging
 from functools import lru_cache
 
@@ -65,7 +64,6 @@ class DnsAdministrator:
         self._typed: dict[tuple[str, str], tuple[str, ...]] = {}
         #: the network whose gateway a domain leads to. Another network with this domain does not change the records
         self._owners: dict[tuple[str, str], str] = {}
-        self._typing: dict[tuple[str, str], asyncio.Task[None]] = {}
 
     def watch(self, site: Site) -> None:
         """Create the records for a cluster's domain."""
@@ -98,10 +96,7 @@ class DnsAdministrator:
             gateway_addresses = self._find_gateway_addresses(site, cluster, network.gateway.type)
             if gateway_addresses and self._typed.get(key) != gateway_addresses:
                 self._typed[key] = gateway_addresses
-                task = asyncio.create_task(
-                    self._type_records(cluster.domain, gateway_addresses, network.dns.ttl), name="person"
-                )
-                self._typing[key] = task
+                site.background_tasks.start(self._type_records(cluster.domain, gateway_addresses, network.dns.ttl))
 
     def _find_gateway_addresses(self, site: Site, cluster: Cluster, kind: str) -> tuple[str, ...]:
         if cluster.existing_gateway:

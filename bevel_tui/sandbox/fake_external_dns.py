@@ -110,11 +110,8 @@ class FakeExternalDns:
             return [controller for controller in controllers if controller.ready]
         if self.world.active_faults.unannounced(site.name):
             return []
-        return [
-            ExternalDnsController(
-                "", "external-dns", True, ("--source=service", f"--txt-owner-id=sandbox-{site.name}"), ""
-            )
-        ]
+        arguments = ("--source=service", f"--txt-owner-id=sandbox-{site.name}")
+        return [ExternalDnsController("", "external-dns", True, arguments, "")]
 
     def _write_records(self, controller: ExternalDnsController, name: str, service: MutableObject) -> bool:
         """Point a name to a Service unless the name has another owner. Returns whether a fault currently prevents it."""

@@ -6,11 +6,12 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.route_chart import list_needs
-from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
+from bevel_tui.records.gateways.facts import GATEWAY_GROUP
 from bevel_tui.records.gateways.listeners import list_missing_listeners
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 _DEFINITION = ("apiextensions.k8s.io/v1", "CustomResourceDefinition")
 #: as in Gateway API 1.3, so that a run must find the versions
@@ -33,12 +34,11 @@ async def create_gateways(network: Network, kubeconfig: str) -> None:
             step for step in build(network).steps if isinstance(step, ReleaseStep) and step.cluster == cluster.name
         ]
         listeners = list_missing_listeners({}, [need for step in releases for need in list_needs(step)], None, {})
-        metadata = {"name": existing.name, "namespace": existing.namespace}
         spec = {"gatewayClassName": "sandbox", "listeners": listeners}
         async with await KubeClient.connect(cluster.context, kubeconfig) as client:
             await _define_kinds(client)
-            await client.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": existing.namespace}})
-            await client.apply({"apiVersion": GATEWAY_API, "kind": "Gateway", "metadata": metadata, "spec": spec})
+            await client.apply(build_object("Namespace", None, existing.namespace))
+            await client.apply(build_object("Gateway", existing.namespace, existing.name, spec=spec))
 
 
 async def _define_kinds(client: KubeClient) -> None:

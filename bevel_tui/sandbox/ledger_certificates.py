@@ -65,17 +65,11 @@ def key_pem(key: PrivateKey) -> bytes:
     )
 
 
-def cert_pem(certificate: x509.Certificate) -> bytes:
-    """The certificate as PEM."""
-    return certificate.public_bytes(serialization.Encoding.PEM)
-
-
 def create_authority(name: x509.Name, hosts: Iterable[str], days: int = 1024, age: float = 0.0) -> tuple[bytes, bytes]:
     """A self-signed CA, created `age` days ago, whose certificate is also its server certificate, as in the Fabric CA
     chart. Returns certificate and key (PEM)."""
     key = new_key()
-    certificate = _build_certificate(name, name, key.public_key(), key, hosts, days, ca=True, age=age)
-    return cert_pem(certificate), key_pem(key)
+    return _build_certificate(name, name, key.public_key(), key, hosts, days, ca=True, age=age), key_pem(key)
 
 
 #: the extension in which fabric-ca stores an identity's attributes as JSON (hyperledger/fabric-ca, lib/attrmgr)
@@ -95,10 +89,10 @@ def issue_certificate(
     unreadable PEM."""
     issuer, signer = x509.load_pem_x509_certificate(ca_cert), _load_ca_key(ca_key)
     key = new_key()
-    certificate = _build_certificate(
-        name, issuer.subject, key.public_key(), signer, hosts, days, ca=False, attributes=attributes, age=age
+    pem = _build_certificate(
+        name, issuer.subject, key.public_key(), signer, hosts, days, attributes=attributes, age=age
     )
-    return cert_pem(certificate), key_pem(key)
+    return pem, key_pem(key)
 
 
 def issue_again(
@@ -115,11 +109,7 @@ def issue_again(
     if not isinstance(key, ec.EllipticCurvePublicKey):
         raise ValueError("the certificate is for no EC key")
     signer = _load_ca_key(ca_key)
-    return cert_pem(
-        _build_certificate(
-            old_certificate.subject, issuer.subject, key, signer, hosts, days, ca=False, attributes=attributes
-        )
-    )
+    return _build_certificate(old_certificate.subject, issuer.subject, key, signer, hosts, days, attributes=attributes)
 
 
 def _load_ca_key(ca_key: bytes) -> PrivateKey:
@@ -133,7 +123,7 @@ def self_signed(common_name: str, hosts: Iterable[str] = (), days: int = 365, ag
     """A self-signed certificate without CA rights, created `age` days ago. Returns certificate and key (PEM)."""
     key = new_key()
     name = make_subject("", common_name)
-    return cert_pem(_build_certificate(name, name, key.public_key(), key, hosts, days, ca=False, age=age)), key_pem(key)
+    return _build_certificate(name, name, key.public_key(), key, hosts, days, age=age), key_pem(key)
 
 
 def _build_certificate(
@@ -144,10 +134,10 @@ def _build_certificate(
     hosts: Iterable[str | x509.GeneralName],
     days: int,
     *,
-    ca: bool,
+    ca: bool = False,
     attributes: Mapping[str, str] | None = None,
     age: float = 0.0,
-) -> x509.Certificate:
+) -> bytes:
     created = datetime.now(UTC) - timedelta(days=age)
     builder = (
         x509.CertificateBuilder()
@@ -181,7 +171,7 @@ def _build_certificate(
     if attributes is not None:
         attribute_json = json.dumps({"attrs": dict(attributes)}, sort_keys=True).encode()
         builder = builder.add_extension(x509.UnrecognizedExtension(ATTRIBUTES, attribute_json), critical=False)
-    return builder.sign(signer, hashes.SHA256())
+    return builder.sign(signer, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)
 
 
 def names_of(pem: bytes) -> list[str]:

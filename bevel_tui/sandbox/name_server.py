@@ -13,11 +13,11 @@ import asyncio
 import contextlib
 import socket
 import struct
-import time
 from collections import deque
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING, cast
+from typing import NamedTuple, cast
 
 import dns.exception
 import dns.flags
@@ -32,9 +32,6 @@ import dns.update
 
 from bevel_tui.records.text import address_names
 
-if TYPE_CHECKING:
-    from collections.abc import Iterable
-
 #: bytes; the checks of a large network send hundreds of queries at once. The system may grant less
 _RECEIVE_BUFFER = 2**21
 SERVER_NAME = "ns1.bevel-tui.sandbox."
@@ -46,15 +43,12 @@ _PLAIN_UDP = 512
 _MAX_CHAIN = 8
 
 
-@dataclass(frozen=True, slots=True)
-class Query:
-    """A received query. `time` is in seconds on the monotonic clock."""
+class Query(NamedTuple):
+    """A received query."""
 
-    time: float
     name: str
     type: str
     transport: str
-    client: str
 
 
 @dataclass(slots=True)
@@ -145,12 +139,10 @@ class NameServer:
         zone = self._find_zone(owner)
         if zone is None or owner not in zone.records:
             return
-        if rdtype is None:
-            del zone.records[owner]
-        else:
+        if rdtype is not None:
             zone.records[owner].pop(rdtype, None)
-            if not zone.records[owner]:
-                del zone.records[owner]
+        if rdtype is None or not zone.records[owner]:
+            del zone.records[owner]
         zone.serial += 1
         self._resolved.clear()
 
@@ -267,7 +259,7 @@ class NameServer:
     def _ns(self, zone: _Zone) -> dns.rrset.RRset:
         return dns.rrset.from_text(zone.origin, 300, "IN", "NS", SERVER_NAME)
 
-    def answer(self, wire: bytes, transport: str, client: str) -> bytes | None:
+    def answer(self, wire: bytes, transport: str) -> bytes | None:
         """The answer to a query, both in wire format. None for a message that gets no answer."""
         try:
             query = dns.message.from_wire(wire)
@@ -277,7 +269,7 @@ class NameServer:
             return None
         for question in query.question:
             kind = dns.rdatatype.to_text(question.rdtype)
-            self.queries.append(Query(time.monotonic(), str(question.name), kind, transport, client))
+            self.queries.append(Query(str(question.name), kind, transport))
         response = self.respond(query)
         if transport == "tcp":
             return response.to_wire(max_size=65535)
@@ -322,11 +314,10 @@ class NameServer:
             self._tcp.close()
 
     async def _serve_tcp(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        client = str((writer.get_extra_info("peername") or ("?",))[0])
         try:
             while True:
                 (size,) = struct.unpack("!H", await asyncio.wait_for(reader.readexactly(2), 10))
-                response = self.answer(await asyncio.wait_for(reader.readexactly(size), 10), "tcp", client)
+                response = self.answer(await asyncio.wait_for(reader.readexactly(size), 10), "tcp")
                 if response is None:
                     break
                 writer.write(struct.pack("!H", len(response)) + response)
@@ -354,7 +345,7 @@ class _Udp(asyncio.DatagramProtocol):
         """Answer all waiting queries. asyncio reads one in each turn of the loop, and a large sandbox has long turns."""
         with contextlib.suppress(OSError):  # no query is left
             while True:
-                response = self._server.answer(data, "udp", addr[0])
+                response = self._server.answer(data, "udp")
                 if response is not None and self._transport is not None:
                     self._transport.sendto(response, addr)
                 data, addr = self._socket.recvfrom(65535)

@@ -85,6 +85,8 @@ async def serve(
     from bevel_tui.clusters.kube.client import KubeClient
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
     from bevel_tui.sandbox.assembly import SandboxRuntime
+    from bevel_tui.sandbox.faults.inject import activate_fault
+    from bevel_tui.sandbox.workloads.commands import run_command
 
     async with AsyncExitStack() as stack:
         try:
@@ -106,10 +108,8 @@ async def serve(
             stack.push_async_callback(runtime.stop)
             await runtime.start(clients, domains=tuple(domains))
             for name, server in servers.items():
-                server.commands = partial(runtime.command, name)
+                server.commands = partial(run_command, runtime.world, name)
                 server.connect_pod = partial(runtime.gateways.connect_pod, name)
-            from bevel_tui.sandbox.faults.inject import activate_fault
-
             for fault in faults:
                 await activate_fault(runtime.world, servers, fault)
             kubeconfig = write_kubeconfig(servers.values(), folder / "kubeconfig")

@@ -8,17 +8,14 @@ from importlib import import_module
 from importlib.util import find_spec
 from pkgutil import iter_modules
 from types import ModuleType
-from typing import TYPE_CHECKING
 
 from bevel_tui.plan.chart_manifests import behaviours
 from bevel_tui.platforms.folders import FOLDERS
 from bevel_tui.sandbox import ledgers
 from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.fault import Fault
 from bevel_tui.sandbox.workloads.shared_state import PlatformServices
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.workloads.fake_containers import PodContext
-    from bevel_tui.sandbox.workloads.fault import Fault
 
 
 def load_catalogue() -> Catalogue:

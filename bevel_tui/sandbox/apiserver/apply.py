@@ -18,21 +18,10 @@ from bevel_tui.sandbox.apiserver.schema import Type
 from bevel_tui.sandbox.clock import timestamp
 
 #: fields without an owner: identity, and fields that the server itself writes
-_UNOWNED: set[Path] = {
-    ("f:apiVersion",),
-    ("f:kind",),
-    ("f:metadata",),
-    ("f:metadata", "f:name"),
-    ("f:metadata", "f:namespace"),
-    ("f:metadata", "f:uid"),
-    ("f:metadata", "f:resourceVersion"),
-    ("f:metadata", "f:generation"),
-    ("f:metadata", "f:creationTimestamp"),
-    ("f:metadata", "f:deletionTimestamp"),
-    ("f:metadata", "f:deletionGracePeriodSeconds"),
-    ("f:metadata", "f:selfLink"),
-    ("f:metadata", "f:generateName"),
-}
+_IDENTITY = ("name", "namespace", "uid", "generateName", "selfLink", "resourceVersion", "generation")
+_LIFETIME = ("creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds")
+_UNOWNED: set[Path] = {("f:apiVersion",), ("f:kind",), ("f:metadata",)}
+_UNOWNED |= {("f:metadata", f"f:{name}") for name in (*_IDENTITY, *_LIFETIME)}
 Operation = Literal["Apply", "Update"]
 
 
@@ -53,11 +42,7 @@ class Writer:
 
     def same_applier(self, other: Writer) -> bool:
         """Whether both are the same applier. The API version may differ."""
-        own_identity, other_identity = (
-            (self.manager, self.operation, self.subresource),
-            (other.manager, other.operation, other.subresource),
-        )
-        return own_identity == other_identity
+        return (self.manager, self.operation, self.subresource) == (other.manager, other.operation, other.subresource)
 
 
 @dataclass(slots=True)
@@ -131,9 +116,7 @@ def update_ownership(
             managers = managers_of(live)
     old_fields = ownable_fields(live, type_, reset) if live else {}
     new_fields = ownable_fields(new, type_, reset)
-    changed_fields = {
-        path for path, value in new_fields.items() if path not in old_fields or not _is_same(old_fields[path], value)
-    }
+    changed_fields = _find_changed_fields(old_fields, new_fields)
     old_containers = fieldset.containers(_without_members(live, reset), type_) if live else {}
     new_containers = fieldset.containers(_without_members(new, reset), type_)
     # the writer also owns containers that it adds (``f:labels: {".": {}}``)
@@ -164,7 +147,7 @@ def apply(
     """The object after an apply of `config`, with its ownership. Raises Refusal: 409 on conflicts unless forced."""
     if JsonView(config).flag("metadata", "managedFields"):
         raise bad_request("metadata.managedFields must be nil")
-    config = {k: v for k, v in config.items() if k not in reset}
+    config = _without_members(config, reset)
     managers = managers_of(live)
     own_entry = next((e for w, e in managers.items() if w.same_applier(writer)), None)
     last_fields = own_entry.fields if own_entry else set()
@@ -176,10 +159,7 @@ def apply(
     base: MutableObject = live or {"apiVersion": config["apiVersion"], "kind": config["kind"], "metadata": {}}
     merged = fieldset.merge(base, _without_nulls(config), type_)
     old_fields = ownable_fields(base, type_, reset)
-    merged_fields = ownable_fields(merged, type_, reset)
-    changed_fields = {
-        path for path, value in merged_fields.items() if path not in old_fields or not _is_same(old_fields[path], value)
-    }
+    changed_fields = _find_changed_fields(old_fields, ownable_fields(merged, type_, reset))
     other_managers = {w: e for w, e in managers.items() if not w.same_applier(writer)}
     conflicts = [
         (w.shown(), fieldset.format_path(path)) for w, e in other_managers.items() for path in e.fields & changed_fields
@@ -193,11 +173,9 @@ def apply(
     result = fieldset.remove(merged, doomed_fields, type_) if doomed_fields else merged
     removed_fields = old_fields.keys() - ownable_fields(result, type_, reset).keys()
     lost_fields = changed_fields | removed_fields
-    final: Managers = {}
-    for manager, entry in other_managers.items():
-        fields = entry.fields - lost_fields
-        if fields:
-            final[manager] = ManagedFields(fields, entry.time)
+    final = {
+        manager: ManagedFields(entry.fields - lost_fields, entry.time) for manager, entry in other_managers.items()
+    }
     # the time changes only if the object changes; a new owner of unchanged fields gets no time
     final[writer] = ManagedFields(
         applied_fields, timestamp() if changed_fields or removed_fields else own_entry.time if own_entry else ""
@@ -210,9 +188,7 @@ def check_typed(config: MutableObject, type_: Type, group: str, *, custom: bool)
     values of a wrong type, duplicate list items. `config` is the configuration as sent."""
     texts = [] if custom else structure.find_misfits(config, type_)
     for path, element in fieldset.duplicates(config, type_):
-        kind, element_value = element[:2], element[2:]
-        item = fieldset.format_path((element,)) if kind == "k:" else f"[={element_value}]"
-        texts.append(f"{fieldset.format_path(path)}: duplicate entries for key {item}")
+        texts.append(f"{fieldset.format_path(path)}: duplicate entries for key {fieldset.format_path((element,))}")
     if not texts:
         return
     meta = KubeObject(config).meta
@@ -241,8 +217,13 @@ def _without_members(obj: MutableObject, names: tuple[str, ...]) -> MutableObjec
     return {name: value for name, value in obj.items() if name not in names}
 
 
-def _is_same(first: object, second: object) -> bool:
-    return type(first) is type(second) and bool(first == second)
+def _find_changed_fields(old: dict[Path, object], new: dict[Path, object]) -> FieldSet:
+    """The fields that are new or have another value. Unlike in Python, true does not equal 1."""
+    return {
+        path
+        for path, value in new.items()
+        if path not in old or type(old[path]) is not type(value) or old[path] != value
+    }
 
 
 def _without_nulls(value: object) -> object:

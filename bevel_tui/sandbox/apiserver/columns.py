@@ -6,13 +6,8 @@ import datetime
 from collections.abc import Callable
 from typing import NamedTuple
 
-from bevel_tui.records.objects import (
-    JsonView,
-    KubeObject,
-    KubeService,
-    MutableObject,
-    Pod,
-)
+from bevel_tui.records.objects import JsonView, KubeObject, KubeService, MutableObject, Pod, Workload
+from bevel_tui.sandbox.apiserver.admission.defaults import DEFAULT_CLASS
 
 #: computes the column's value for an object
 Cell = Callable[[MutableObject], object]
@@ -25,7 +20,6 @@ class Column(NamedTuple):
     cell: Cell
     type: str = "string"
     wide: bool = False
-    description: str = ""
 
 
 def member_cell(*keys: str, default: object = None) -> Cell:
@@ -73,16 +67,12 @@ def _count_cell(*keys: str) -> Cell:
     return lambda obj: len(JsonView(obj).value(*keys) or ())
 
 
-def _ratio_cell(have: Cell, want: Cell) -> Cell:
-    return lambda obj: f"{have(obj)}/{want(obj)}"
+def _containers_cell(field: str) -> Cell:
+    return lambda obj: ",".join(container.text(field) for container in Workload(obj).pod_spec.containers)
 
 
-def _names_cell(*keys: str) -> Cell:
-    return lambda obj: ",".join(container.text("name") for container in JsonView(obj).parts(*keys))
-
-
-def _images_cell(*keys: str) -> Cell:
-    return lambda obj: ",".join(container.text("image") for container in JsonView(obj).parts(*keys))
+def _format_completions(obj: MutableObject) -> str:
+    return f"{JsonView(obj).number('status', 'succeeded')}/{JsonView(obj).number('spec', 'completions', default=1)}"
 
 
 def _labels_cell(*keys: str) -> Cell:
@@ -198,7 +188,7 @@ def _event_last(obj: MutableObject) -> str:
 
 
 def storage_class(obj: MutableObject) -> str:
-    default = KubeObject(obj).annotations.get("storageclass.kubernetes.io/is-default-class") == "true"
+    default = KubeObject(obj).annotations.get(DEFAULT_CLASS) == "true"
     return f"{obj['metadata']['name']}{' (default)' if default else ''}"
 
 
@@ -224,10 +214,12 @@ def _format_endpoints(obj: MutableObject) -> str:
 NAME = Column("Name", member_cell("metadata", "name"))
 AGE = Column("Age", lambda obj: format_age(obj["metadata"].get("creationTimestamp")))
 _TEMPLATE = (
-    Column("Containers", _names_cell("spec", "template", "spec", "containers"), wide=True),
-    Column("Images", _images_cell("spec", "template", "spec", "containers"), wide=True),
+    Column("Containers", _containers_cell("name"), wide=True),
+    Column("Images", _containers_cell("image"), wide=True),
     Column("Selector", _labels_cell("spec", "selector", "matchLabels"), wide=True),
 )
+_READY = Column("Ready", lambda obj: f"{Workload(obj).ready_replicas}/{Workload(obj).replicas}")
+_CREATED = Column("Created At", member_cell("metadata", "creationTimestamp"))
 _REFERENCE = Column("Role", lambda obj: f"{obj['roleRef'].get('kind')}/{obj['roleRef'].get('name')}")
 
 COLUMNS: dict[str, list[Column]] = {
@@ -270,11 +262,7 @@ COLUMNS: dict[str, list[Column]] = {
         Column("Data", lambda o: len(o.get("data") or ()) + len(o.get("binaryData") or ()), "integer"),
         AGE,
     ],
-    "secrets": [
-        Column("Type", member_cell("type")),
-        Column("Data", lambda o: len(o.get("data") or ()), "integer"),
-        AGE,
-    ],
+    "secrets": [Column("Type", member_cell("type")), Column("Data", _count_cell("data"), "integer"), AGE],
     "serviceaccounts": [Column("Secrets", _count_cell("secrets"), "integer"), AGE],
     "persistentvolumeclaims": [
         Column("Status", member_cell("status", "phase")),
@@ -305,23 +293,13 @@ COLUMNS: dict[str, list[Column]] = {
     ],
     "endpoints": [Column("Endpoints", lambda o: _format_endpoints(o) or "<none>"), AGE],
     "deployments.apps": [
-        Column(
-            "Ready",
-            _ratio_cell(member_cell("status", "readyReplicas", default=0), member_cell("spec", "replicas", default=0)),
-        ),
+        _READY,
         Column("Up-to-date", member_cell("status", "updatedReplicas", default=0), "integer"),
         Column("Available", member_cell("status", "availableReplicas", default=0), "integer"),
         AGE,
         *_TEMPLATE,
     ],
-    "statefulsets.apps": [
-        Column(
-            "Ready",
-            _ratio_cell(member_cell("status", "readyReplicas", default=0), member_cell("spec", "replicas", default=0)),
-        ),
-        AGE,
-        *_TEMPLATE[:2],
-    ],
+    "statefulsets.apps": [_READY, AGE, *_TEMPLATE[:2]],
     "daemonsets.apps": [
         Column("Desired", member_cell("status", "desiredNumberScheduled", default=0), "integer"),
         Column("Current", member_cell("status", "currentNumberScheduled", default=0), "integer"),
@@ -341,10 +319,7 @@ COLUMNS: dict[str, list[Column]] = {
     ],
     "jobs.batch": [
         Column("Status", _job_status),
-        Column(
-            "Completions",
-            _ratio_cell(member_cell("status", "succeeded", default=0), member_cell("spec", "completions", default=1)),
-        ),
+        Column("Completions", _format_completions),
         Column("Duration", _job_duration),
         AGE,
         *_TEMPLATE,
@@ -376,13 +351,11 @@ COLUMNS: dict[str, list[Column]] = {
         Column("AllowVolumeExpansion", lambda o: str(bool(o.get("allowVolumeExpansion"))).lower()),
         AGE,
     ],
-    "roles.rbac.authorization.k8s.io": [Column("Created At", member_cell("metadata", "creationTimestamp"))],
-    "clusterroles.rbac.authorization.k8s.io": [Column("Created At", member_cell("metadata", "creationTimestamp"))],
+    "roles.rbac.authorization.k8s.io": [_CREATED],
+    "clusterroles.rbac.authorization.k8s.io": [_CREATED],
     "rolebindings.rbac.authorization.k8s.io": [_REFERENCE, AGE],
     "clusterrolebindings.rbac.authorization.k8s.io": [_REFERENCE, AGE],
-    "customresourcedefinitions.apiextensions.k8s.io": [
-        Column("Created At", member_cell("metadata", "creationTimestamp"))
-    ],
+    "customresourcedefinitions.apiextensions.k8s.io": [_CREATED],
     "leases.coordination.k8s.io": [Column("Holder", member_cell("spec", "holderIdentity")), AGE],
     "horizontalpodautoscalers.autoscaling": [
         Column("Reference", lambda o: f"{o['spec']['scaleTargetRef']['kind']}/{o['spec']['scaleTargetRef']['name']}"),

@@ -12,7 +12,6 @@ from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
 from bevel_tui.sandbox.clock import timestamp
 
 RESOURCE = "customresourcedefinitions.apiextensions.k8s.io"
-FINALIZER = "customresourcecleanup.apiextensions.k8s.io"
 _VERBS = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"]
 
 
@@ -129,10 +128,4 @@ def _by_preference(kinds: tuple[Kind, ...]) -> tuple[Kind, ...]:
 
 def build_condition(kind: str, reason: str, message: str) -> dict[str, object]:
     """A condition that became true now."""
-    return {
-        "type": kind,
-        "status": "True",
-        "reason": reason,
-        "message": message,
-        "lastTransitionTime": timestamp(),
-    }
+    return {"type": kind, "status": "True", "reason": reason, "message": message, "lastTransitionTime": timestamp()}

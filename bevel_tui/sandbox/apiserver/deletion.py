@@ -9,11 +9,11 @@ from __future__ import annotations
 import asyncio
 import datetime
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Pod
 from bevel_tui.sandbox.apiserver.crds import build_condition
-from bevel_tui.sandbox.apiserver.errors import conflict, not_found
+from bevel_tui.sandbox.apiserver.errors import conflict, forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.store import StoreEvent
 from bevel_tui.sandbox.apiserver.verbs import Api
@@ -22,17 +22,18 @@ from bevel_tui.sandbox.clock import moment
 
 FOREGROUND = "foregroundDeletion"
 ORPHAN = "orphan"
-_FOR_EVER = {"default", "kube-system", "kube-public", "kube-node-lease"}
+PERMANENT_NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
+#: seconds until an object is deleted whose owners never existed
+_ABSENT_OWNER_SECONDS = 1.0
 Key = tuple[str, str, str]
 
 
 class Lifecycle:
     """Deletes the objects of one cluster."""
 
-    def __init__(self, api: Api, *, absent_owner_after: float = 1.0) -> None:
+    def __init__(self, api: Api) -> None:
         self._api = api
         self._store = api.store
-        self._grace = absent_owner_after
         api.finish_deletion = self._remove_finalized
         self._store.listeners.append(self._handle_change)
 
@@ -65,11 +66,16 @@ class Lifecycle:
             return marked, False
         return self._store.put(kind.resource, marked), False
 
+    def bind_pod(self, kind: Kind, namespace: str | None, name: str, binding: JsonView) -> None:
+        """Assign a pod to a node, for a scheduler. Raises Refusal: 404, 409."""
+        live = self._api.get(kind, namespace, name)
+        if node := Pod(live).pod_spec.node_name:
+            raise conflict("pods/binding", "", name, f'pod {name} is already assigned to node "{node}"')
+        self._store.put(kind.resource, {**live, "spec": {**live["spec"], "nodeName": binding.text("target", "name")}})
+
     def _delete_namespace(self, live: MutableObject, *, dry_run: bool) -> MutableObject:
         name = live["metadata"]["name"]
-        if name in _FOR_EVER:
-            from bevel_tui.sandbox.apiserver.errors import forbidden
-
+        if name in PERMANENT_NAMESPACES:
             raise forbidden("namespaces", "", name, "this namespace may not be deleted")
         if live["metadata"].get("deletionTimestamp"):
             raise conflict("namespaces", "", name, "The system is ensuring all content is removed from this namespace. "
@@ -116,7 +122,7 @@ class Lifecycle:
         elif meta.get("ownerReferences") and event.change == "ADDED":
             key = (resource, meta.get("namespace") or "", meta["name"])
             if all(self._store.by_uid(ref.get("uid", "")) is None for ref in meta["ownerReferences"]):
-                asyncio.get_running_loop().call_later(self._grace, lambda: self._collect_absent(key, uid))
+                asyncio.get_running_loop().call_later(_ABSENT_OWNER_SECONDS, self._collect_absent, key, uid)
 
     def _let_volumes_go(self, resource: str) -> None:
         """Remove the protection finalizer from unused claims or volumes that are being deleted."""
@@ -146,15 +152,17 @@ class Lifecycle:
 
     def _delete_dependents(self, uid: str) -> None:
         """Delete the dependents of the deleted owner `uid`, except those with another owner."""
-        for key in self._store.dependents(uid):
-            obj = self._store.get(*key)
-            if obj is None:
-                continue
-            refs = [r for r in obj["metadata"]["ownerReferences"] if r.get("uid") != uid]
+        for key, obj, refs in self._list_dependents(uid):
             if any(self._store.by_uid(r.get("uid", "")) for r in refs):
                 self._rewrite(key, obj, ownerReferences=refs)
             else:
                 self._delete_by_key(key, "Background")
+
+    def _list_dependents(self, uid: str) -> Iterator[tuple[Key, MutableObject, list[Object]]]:
+        """The dependents of an owner that still exist at their turn, each with the references to its other owners."""
+        for key in self._store.dependents(uid):
+            if obj := self._store.get(*key):
+                yield key, obj, [ref for ref in obj["metadata"]["ownerReferences"] if ref.get("uid") != uid]
 
     def _review_owner(self, uid: str) -> None:
         """Process an owner that is being deleted: delete its dependents first (foreground), or release them (orphan)."""
@@ -163,18 +171,13 @@ class Lifecycle:
         if key is None or owner is None or not owner["metadata"].get("deletionTimestamp"):
             return
         finalizers = list(owner["metadata"].get("finalizers") or ())
-        dependents = self._store.dependents(uid)
         if ORPHAN in finalizers:
-            for dependent in dependents:
-                obj = self._store.get(*dependent)
-                if obj:
-                    refs = [r for r in obj["metadata"]["ownerReferences"] if r.get("uid") != uid]
-                    self._rewrite(dependent, obj, ownerReferences=refs)
+            for dependent, obj, refs in self._list_dependents(uid):
+                self._rewrite(dependent, obj, ownerReferences=refs)
             finalizers.remove(ORPHAN)
         elif FOREGROUND in finalizers:
-            for dependent in dependents:
-                obj = self._store.get(*dependent)
-                if obj and not obj["metadata"].get("deletionTimestamp"):
+            for dependent, obj, _ in self._list_dependents(uid):
+                if not obj["metadata"].get("deletionTimestamp"):
                     self._delete_by_key(dependent, "Foreground")
             if self._has_blocking_dependents(uid):
                 return
@@ -186,19 +189,15 @@ class Lifecycle:
             self._rewrite(key, owner, finalizers=finalizers)
 
     def _has_blocking_dependents(self, uid: str) -> bool:
-        for key in self._store.dependents(uid):
-            obj = self._store.get(*key)
-            for ref in obj["metadata"].get("ownerReferences") or () if obj else ():
-                if ref.get("uid") == uid and ref.get("blockOwnerDeletion"):
-                    return True
-        return False
+        refs = (ref for _, obj, _ in self._list_dependents(uid) for ref in KubeObject(obj).owners)
+        return any(ref.uid == uid and ref.flag("blockOwnerDeletion") for ref in refs)
 
     def _delete_by_key(self, key: Key, policy: str) -> None:
         kind = self._api.kinds.storage(key[0])
         if kind is not None and self._store.get(*key):
             self.delete(kind, key[1] or None, key[2], {"propagationPolicy": policy}, dry_run=False)
 
-    def _rewrite(self, key: Key, obj: MutableObject, **members: list[object]) -> None:
+    def _rewrite(self, key: Key, obj: MutableObject, **members: Sequence[object]) -> None:
         meta = {k: v for k, v in {**obj["metadata"], **members}.items() if v != []}
         stored = self._store.put(key[0], {**obj, "metadata": meta})
         kind = self._api.kinds.storage(key[0])
@@ -235,11 +234,8 @@ class Lifecycle:
         holders = Counter(name for _, obj in remaining_objects for name in KubeObject(obj).meta.texts("finalizers"))
         remaining = ", ".join(f"{name} has {number} resource instances" for name, number in sorted(counts.items()))
         finalizers = ", ".join(f"{name} in {number} resource instances" for name, number in sorted(holders.items()))
-        conditions = [
-            build_condition(
-                "NamespaceContentRemaining", "SomeResourcesRemain", f"Some resources are remaining: {remaining}"
-            )
-        ]
+        text = f"Some resources are remaining: {remaining}"
+        conditions = [build_condition("NamespaceContentRemaining", "SomeResourcesRemain", text)]
         if finalizers:
             text = f"Some content in the namespace has finalizers remaining: {finalizers}"
             conditions.append(build_condition("NamespaceFinalizersRemaining", "SomeFinalizersRemain", text))
@@ -247,23 +243,6 @@ class Lifecycle:
         old = status.parts("conditions")
         if [(c["type"], c["message"]) for c in old] != [(c["type"], c["message"]) for c in conditions]:
             self._store.put("namespaces", {**space, "status": {**status, "conditions": conditions}})
-
-
-def evict_pod(lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: Object, *, dry_run: bool) -> None:
-    """Handle POST pods/{name}/eviction as a deletion, without disruption budgets. Raises Refusal(404)."""
-    if lifecycle._store.get(kind.resource, namespace, name) is None:
-        raise not_found(kind.plural, kind.group, name)
-    lifecycle.delete(kind, namespace, name, body.get("deleteOptions") or {}, dry_run=dry_run)
-
-
-def bind_pod(lifecycle: Lifecycle, kind: Kind, namespace: str, name: str, body: Object) -> None:
-    """Handle POST pods/{name}/binding, with which a scheduler assigns a pod to a node. Raises Refusal(404, 409)."""
-    live = lifecycle._api.get(kind, namespace, name)
-    spec = Pod(live).spec
-    if spec.get("nodeName"):
-        raise conflict("pods/binding", "", name, f'pod {name} is already assigned to node "{spec["nodeName"]}"')
-    node = JsonView(body).text("target", "name")
-    lifecycle._store.put(kind.resource, {**live, "spec": {**spec, "nodeName": node}})
 
 
 def _check_preconditions(kind: Kind, meta: Object, preconditions: Mapping[str, str]) -> None:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from bevel_tui.sandbox.apiserver.kinds import KindTable
+from bevel_tui.records.objects import Object
+from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDiscoveryList"
 #: semver build metadata, so that every `kubectl version` shows that the cluster is simulated
@@ -34,26 +35,10 @@ def aggregated_discovery(kinds: KindTable, api_version: str, *, core: bool) -> d
     for group, versions in kinds.group_versions().items():
         if (group == "") != core:
             continue
-        version_entries = []
-        for v in versions:
-            resources = []
-            for kind in kinds:
-                if (kind.group, kind.version) != (group, v):
-                    continue
-                entry = dict(kind.discovery)
-                response = entry["responseKind"]
-                if not response.get("version"):
-                    entry["responseKind"] = {"group": group, "version": v, "kind": response["kind"]}
-                entry["subresources"] = [
-                    s
-                    if s["responseKind"].get("version")
-                    else {**s, "responseKind": {"group": group, "version": v, "kind": s["responseKind"]["kind"]}}
-                    for s in entry.get("subresources", ())
-                ]
-                if not entry["subresources"]:
-                    del entry["subresources"]
-                resources.append(entry)
-            version_entries.append({"version": v, "resources": resources, "freshness": "Current"})
+        version_entries = [
+            {"version": v, "resources": [*map(_describe_resource, kinds.in_version(group, v))], "freshness": "Current"}
+            for v in versions
+        ]
         meta: dict[str, object] = {"name": group, "creationTimestamp": None} if group else {"creationTimestamp": None}
         items.append({"metadata": meta, "versions": version_entries})
     return {
@@ -62,6 +47,20 @@ def aggregated_discovery(kinds: KindTable, api_version: str, *, core: bool) -> d
         "metadata": {},
         "items": items,
     }
+
+
+def _describe_resource(kind: Kind) -> dict[str, object]:
+    def with_version(entry: Object) -> dict[str, object]:
+        response = entry["responseKind"]
+        if not response.get("version"):
+            response = {"group": kind.group, "version": kind.version, "kind": response["kind"]}
+        return {**entry, "responseKind": response}
+
+    entry = with_version(kind.discovery)
+    entry.pop("subresources", None)
+    if subresources := kind.discovery.get("subresources"):
+        entry["subresources"] = [*map(with_version, subresources)]
+    return entry
 
 
 def legacy_versions(address: str) -> dict[str, object]:
@@ -93,11 +92,7 @@ def _build_group(name: str, versions: list[str]) -> dict[str, object]:
 def list_resources(kinds: KindTable, group_name: str, version_name: str) -> dict[str, object] | None:
     """The answer of /apis/<group>/<version>. None if the version is not served."""
     resource_entries: list[dict[str, object]] = []
-    is_served = False
-    for kind in kinds:
-        if (kind.group, kind.version) != (group_name, version_name):
-            continue
-        is_served = True
+    for kind in kinds.in_version(group_name, version_name):
         entry: dict[str, object] = {
             "name": kind.plural,
             "singularName": kind.discovery.get("singularResource", ""),
@@ -121,7 +116,7 @@ def list_resources(kinds: KindTable, group_name: str, version_name: str) -> dict
                 if sub["responseKind"].get(key):
                     more[key] = sub["responseKind"][key]
             resource_entries.append(more)
-    if not is_served:
+    if not resource_entries:
         return None
     group_version = f"{group_name}/{version_name}" if group_name else version_name
     return {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": group_version, "resources": resource_entries}

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+import json
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 _REASONS = {
@@ -31,6 +32,27 @@ class Cause(NamedTuple):
     field: str
 
 
+def required(field: str, detail: str = "") -> Cause:
+    return Cause("FieldValueRequired", f"Required value: {detail}" if detail else "Required value", field)
+
+
+def wrong(field: str, value: object, why: str) -> Cause:
+    return Cause("FieldValueInvalid", f"Invalid value: {json.dumps(value, separators=(',', ':'))}: {why}", field)
+
+
+def unsupported(field: str, value: object, allowed: Iterable[str]) -> Cause:
+    allowed_list = ", ".join(f'"{a}"' for a in allowed)
+    return Cause("FieldValueNotSupported", f'Unsupported value: "{value}": supported values: {allowed_list}', field)
+
+
+def not_allowed(field: str, why: str) -> Cause:
+    return Cause("FieldValueForbidden", f"Forbidden: {why}", field)
+
+
+def too_long(field: str, limit: str) -> Cause:
+    return Cause("FieldValueTooLong", f"Too long: may not be more than {limit}", field)
+
+
 class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
     """An answer other than success. `details` are metav1.StatusDetails."""
 
@@ -54,13 +76,7 @@ class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
 
     def status(self) -> dict[str, object]:
         """The metav1.Status document."""
-        document: dict[str, object] = {
-            "kind": "Status",
-            "apiVersion": "v1",
-            "metadata": self.meta,
-            "status": "Failure",
-            "message": self.message,
-        }
+        document = build_status("Failure", metadata=self.meta, message=self.message)
         if self.reason:
             document["reason"] = self.reason
         if self.details is not None:
@@ -69,12 +85,17 @@ class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
         return document
 
 
+def build_status(outcome: str, **fields: object) -> dict[str, object]:
+    """A metav1.Status with the outcome Success or Failure."""
+    return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": outcome, **fields}
+
+
 def resource_name(plural: str, group: str) -> str:
     """The resource's name in messages: ``deployments.apps``, or ``pods`` for the core group."""
     return f"{plural}.{group}" if group else plural
 
 
-def _build_details(plural: str, group: str, name: str) -> dict[str, object]:
+def build_details(plural: str, group: str, name: str) -> dict[str, object]:
     details: dict[str, object] = {"name": name} if name else {}
     if group:
         details["group"] = group
@@ -84,7 +105,7 @@ def _build_details(plural: str, group: str, name: str) -> dict[str, object]:
 
 def not_found(plural: str, group: str, name: str) -> ApiRefusal:
     return ApiRefusal(
-        404, f'{resource_name(plural, group)} "{name}" not found', details=_build_details(plural, group, name)
+        404, f'{resource_name(plural, group)} "{name}" not found', details=build_details(plural, group, name)
     )
 
 
@@ -105,7 +126,7 @@ def already_exists(plural: str, group: str, name: str, *, going: bool = False) -
         409,
         f'{"object is being deleted: " if going else ""}{resource_name(plural, group)} "{name}" already exists',
         reason="AlreadyExists",
-        details=_build_details(plural, group, name),
+        details=build_details(plural, group, name),
     )
 
 
@@ -114,23 +135,23 @@ def conflict(plural: str, group: str, name: str, why: str | None = None) -> ApiR
     return ApiRefusal(
         409,
         f'Operation cannot be fulfilled on {resource_name(plural, group)} "{name}": {why}',
-        details=_build_details(plural, group, name),
+        details=build_details(plural, group, name),
     )
 
 
 def forbidden(plural: str, group: str, name: str, why: str, causes: Sequence[Cause] = ()) -> ApiRefusal:
     object_label = f'{resource_name(plural, group)} "{name}"' if name else resource_name(plural, group)
-    details = _build_details(plural, group, name)
+    details = build_details(plural, group, name)
     if causes:
-        details["causes"] = [_build_cause(cause) for cause in causes]
+        details["causes"] = [cause._asdict() for cause in causes]
     return ApiRefusal(403, f"{object_label} is forbidden: {why}", details=details)
 
 
 def invalid(kind: str, group: str, name: str, causes: Sequence[Cause]) -> ApiRefusal:
     texts = list(dict.fromkeys(f"{cause.field}: {cause.message}" for cause in causes))
     cause_list = texts[0] if len(texts) == 1 else f"[{', '.join(texts)}]"
-    details: dict[str, object] = _build_details(kind, group, name) if kind else {"group": group}
-    details["causes"] = [_build_cause(cause) for cause in causes]
+    details: dict[str, object] = build_details(kind, group, name) if kind else {"group": group}
+    details["causes"] = [cause._asdict() for cause in causes]
     return ApiRefusal(422, f'{resource_name(kind, group)} "{name}" is invalid: {cause_list}', details=details)
 
 
@@ -169,12 +190,5 @@ def apply_conflict(conflicts: Sequence[tuple[str, str]]) -> ApiRefusal:
             line for m, paths in by_manager.items() for line in (f"conflicts with {m}:", *(f"- {p}" for p in paths))
         ]
         message = f"Apply failed with {number} conflicts: " + "\n".join(lines)
-    causes = [
-        {"reason": "FieldManagerConflict", "message": f"conflict with {manager}", "field": path}
-        for manager, path in sorted(conflicts)
-    ]
-    return ApiRefusal(409, message, details={"causes": causes})
-
-
-def _build_cause(cause: Cause) -> dict[str, str]:
-    return {"reason": cause.reason, "message": cause.message, "field": cause.field}
+    causes = [Cause("FieldManagerConflict", f"conflict with {manager}", path) for manager, path in sorted(conflicts)]
+    return ApiRefusal(409, message, details={"causes": [cause._asdict() for cause in causes]})

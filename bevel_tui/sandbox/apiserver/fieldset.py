@@ -30,10 +30,10 @@ def value_element(value: object) -> str:
     return "v:" + json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 
 
-def flatten(value: object, type_: Type, path: Path = ()) -> dict[Path, object]:
+def flatten(value: object, type_: Type) -> dict[Path, object]:
     """All fields of a value with their content: leaves have their values, and items of lists a mark of presence."""
     out: dict[Path, object] = {}
-    _collect_values(value, type_, path, out)
+    _collect_values(value, type_, (), out)
     return out
 
 

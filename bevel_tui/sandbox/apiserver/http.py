@@ -8,19 +8,16 @@ from __future__ import annotations
 
 import inspect
 import logging
-from typing import TYPE_CHECKING
 
 from aiohttp import web
 
 from bevel_tui.sandbox.apiserver import discovery, openapi, pod_logs
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, NoSuchPath, method_not_allowed, no_such_path
 from bevel_tui.sandbox.apiserver.rbac import Attributes, User
-from bevel_tui.sandbox.apiserver.resources import ResourceHandler
+from bevel_tui.sandbox.apiserver.resources import ResourceRequest
+from bevel_tui.sandbox.apiserver.state import ClusterState
 from bevel_tui.sandbox.apiserver.store import dumps
 from bevel_tui.sandbox.apiserver.targets import parse_path, verb_of
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.apiserver.state import ClusterState
 
 log = logging.getLogger(__name__)
 
@@ -30,7 +27,6 @@ class Handler:
 
     def __init__(self, cluster: ClusterState) -> None:
         self._cluster = cluster
-        self._resources = ResourceHandler(cluster)
         self._openapi = openapi.OpenApi(cluster.kinds)
         self._discovery: dict[tuple[int, str, str], bytes] = {}
 
@@ -80,7 +76,7 @@ class Handler:
             name=target.name or "",
         )
         self._cluster.access.check(user, attributes)
-        return await self._resources.answer(request, target, verb, user)
+        return await ResourceRequest(self._cluster, request, target, verb, user).answer()
 
     async def _answer_other_path(self, request: web.BaseRequest, path: str, user: User) -> web.StreamResponse:
         """Answer requests for paths without a resource."""
@@ -106,15 +102,14 @@ class Handler:
             case ["apis"]:
                 return _json_response(discovery.list_groups(kinds))
             case ["api", version]:
-                return _json_response(_require_document(discovery.list_resources(kinds, "", version)))
+                return _json_response(discovery.list_resources(kinds, "", version))
             case ["apis", group]:
-                return _json_response(_require_document(discovery.describe_group(kinds, group)))
+                return _json_response(discovery.describe_group(kinds, group))
             case ["apis", group, version]:
-                return _json_response(_require_document(discovery.list_resources(kinds, group, version)))
+                return _json_response(discovery.list_resources(kinds, group, version))
             case ["openapi", "v3"]:
                 return _json_response(self._openapi.index())
-            case ["openapi", "v3", *rest]:
-                body = _require_document(self._openapi.document("/".join(rest)))
+            case ["openapi", "v3", *rest] if body := self._openapi.document("/".join(rest)):
                 return web.Response(body=body, headers={"Content-Type": "application/json"})
             case ["openapi", "v2"] if "protobuf" in accept:
                 return web.Response(body=openapi.V2_PROTOBUF, headers={"Content-Type": openapi.V2_CONTENT_TYPE})
@@ -122,18 +117,8 @@ class Handler:
                 info = {"title": "Kubernetes", "version": "v1.34.2"}
                 return _json_response({"swagger": "2.0", "info": info, "paths": {}, "definitions": {}})
         if not parts:
-            paths = [
-                "/api",
-                "/api/v1",
-                "/apis",
-                "/healthz",
-                "/livez",
-                "/openapi/v2",
-                "/openapi/v3",
-                "/readyz",
-                "/version",
-            ]
-            return _json_response({"paths": paths})
+            paths = ("api", "api/v1", "apis", "healthz", "livez", "openapi/v2", "openapi/v3", "readyz", "version")
+            return _json_response({"paths": [f"/{path}" for path in paths]})
         raise no_such_path()
 
     def _discover(self, version: str, root: str) -> bytes:
@@ -141,9 +126,8 @@ class Handler:
         key = (self._cluster.kinds.generation, version, root)
         if key not in self._discovery:
             document = discovery.aggregated_discovery(self._cluster.kinds, version, core=root == "api")
-            self._discovery = {k: body for k, body in self._discovery.items() if k[0] == key[0]} | {
-                key: dumps(document)
-            }
+            self._discovery = {known: body for known, body in self._discovery.items() if known[0] == key[0]}
+            self._discovery[key] = dumps(document)
         return self._discovery[key]
 
     async def _answer_sandbox_path(self, request: web.BaseRequest, parts: list[str]) -> web.StreamResponse:
@@ -156,13 +140,10 @@ class Handler:
         raise no_such_path()
 
 
-def _require_document(document: object) -> object:
+def _json_response(document: object) -> web.Response:
+    """Raises Refusal(404) for None."""
     if document is None:
         raise no_such_path()
-    return document
-
-
-def _json_response(document: object) -> web.Response:
     return web.Response(body=dumps(document), headers={"Content-Type": "application/json"})
 
 

@@ -6,12 +6,14 @@ import asyncio
 
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import SYSTEM
+from bevel_tui.sandbox.apiserver.crds import build_condition
+from bevel_tui.sandbox.apiserver.deletion import PERMANENT_NAMESPACES
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.apiserver.store import StoreEvent
 from bevel_tui.sandbox.apiserver.verbs import Api, Write
 
-_NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
 _ROOT_CA = "kube-root-ca.crt"
+_IN_EACH_NAMESPACE = {("serviceaccounts", "default"), ("configmaps", _ROOT_CA)}
 _ALL: list[MutableObject] = [
     {"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]},
     {"nonResourceURLs": ["*"], "verbs": ["*"]},
@@ -53,22 +55,16 @@ class Bootstrap:
 
     def run(self) -> None:
         """Create the missing objects."""
-        for name in _NAMESPACES:
+        for name in PERMANENT_NAMESPACES:
             self._create("namespaces", None, name, {})
         spec = {"clusterIP": "10.96.0.1", "ports": [{"name": "https", "port": 443, "targetPort": 6443}]}
         self._create("services", "default", "kubernetes", {"spec": spec})
         rbac = "clusterroles.rbac.authorization.k8s.io"
         manage = _build_rules([*_READ, *_WRITE], secrets=True)
+        grant = {"apiGroups": ["rbac.authorization.k8s.io"], "resources": ["roles", "rolebindings"]}
         roles = {
             "cluster-admin": _ALL,
-            "admin": [
-                *manage,
-                {
-                    "apiGroups": ["rbac.authorization.k8s.io"],
-                    "resources": ["roles", "rolebindings"],
-                    "verbs": [*_READ, *_WRITE],
-                },
-            ],
+            "admin": [*manage, {**grant, "verbs": [*_READ, *_WRITE]}],
             "edit": manage,
             "view": _build_rules(_READ, secrets=False),
         }
@@ -103,25 +99,14 @@ class Bootstrap:
         except ApiRefusal:
             return  # the namespace is going
         if local:
-            conditions = [
-                {
-                    "type": "Available",
-                    "status": "True",
-                    "reason": "Local",
-                    "message": "Local APIServices are always available",
-                    "lastTransitionTime": created_object["metadata"]["creationTimestamp"],
-                }
-            ]
+            conditions = [build_condition("Available", "Local", "Local APIServices are always available")]
             self._api.store.put(resource, {**created_object, "status": {"conditions": conditions}})
 
     def _handle_change(self, resource: str, event: StoreEvent) -> None:
         meta = event.obj["metadata"]
         if resource == "namespaces" and event.change == "ADDED":
             asyncio.get_running_loop().call_soon(self._fill_namespace, meta["name"])
-        elif event.change == "DELETED" and (resource, meta["name"]) in {
-            ("serviceaccounts", "default"),
-            ("configmaps", _ROOT_CA),
-        }:
+        elif event.change == "DELETED" and (resource, meta["name"]) in _IN_EACH_NAMESPACE:
             asyncio.get_running_loop().call_soon(self._fill_namespace, meta["namespace"])
 
     def _fill_namespace(self, namespace: str) -> None:

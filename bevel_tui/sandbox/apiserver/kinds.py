@@ -109,7 +109,6 @@ class KindTable:
 
     def __init__(self) -> None:
         self._by_path = {(k.group, k.version, k.plural): k for k in builtin_kinds()}
-        self._by_kind = {(k.group, k.version, k.kind): k for k in builtin_kinds()}
         self._storage = {k.resource: k for k in builtin_kinds()}
         #: counts changes, for caches of documents that depend on the table
         self.generation = 0
@@ -121,8 +120,11 @@ class KindTable:
         """The kind served at ``/apis/<group>/<version>/<plural>``."""
         return self._by_path.get((group, version, plural))
 
+    def in_version(self, group: str, version: str) -> list[Kind]:
+        return [kind for kind in self if (kind.group, kind.version) == (group, version)]
+
     def of(self, group: str, version: str, kind: str) -> Kind | None:
-        return self._by_kind.get((group, version, kind))
+        return next((served for served in self.in_version(group, version) if served.kind == kind), None)
 
     def storage(self, resource: str) -> Kind | None:
         """The version in which a resource is stored."""
@@ -141,11 +143,9 @@ class KindTable:
         """Serve a custom resource in these versions. Without any, stop serving it."""
         for kind in [k for k in self if k.custom and k.resource == resource]:
             del self._by_path[kind.group, kind.version, kind.plural]
-            del self._by_kind[kind.group, kind.version, kind.kind]
         self._storage.pop(resource, None)
         for kind in kinds:
             self._by_path[kind.group, kind.version, kind.plural] = kind
-            self._by_kind[kind.group, kind.version, kind.kind] = kind
         if storage is not None:
             self._storage[resource] = storage
         self.generation += 1

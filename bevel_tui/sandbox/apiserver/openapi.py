@@ -12,7 +12,7 @@ from functools import cache
 from typing import Any
 
 from bevel_tui.sandbox.apiserver import schema
-from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable, builtin_kinds
+from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.store import dumps
 
 #: `swagger: "2.0"` as gnostic protobuf, which is enough for clients to find that a kind is unknown
@@ -38,7 +38,7 @@ class OpenApi:
         paths = {}
         for group, versions in self._kinds.group_versions().items():
             for version in versions:
-                path = f"apis/{group}/{version}" if group else f"api/{version}"
+                path = _format_path(group, version)
                 digest = hashlib.sha256(f"{path} {self._generation}".encode()).hexdigest().upper()
                 paths[path] = {"serverRelativeURL": f"/openapi/v3/{path}?hash={digest}"}
         return {"paths": paths}
@@ -47,15 +47,13 @@ class OpenApi:
         """The document of ``api/v1`` or ``apis/<group>/<version>``. None if the version is not served."""
         self._drop_outdated()
         if path not in self._documents:
-            parts = path.split("/")
-            group, version = ("", parts[1]) if parts[0] == "api" and len(parts) == 2 else ("", "")
-            if parts[0] == "apis" and len(parts) == 3:
-                group, version = parts[1], parts[2]
-            kinds = [k for k in self._kinds if (k.group, k.version) == (group, version)]
+            version = path.rpartition("/")[2]
+            group = path.split("/")[1] if path.startswith("apis/") else ""
+            kinds = self._kinds.in_version(group, version) if path == _format_path(group, version) else []
             if not kinds:
                 return None
             is_builtin = not any(kind.custom for kind in kinds)
-            self._documents[path] = _builtin_document(group, version) if is_builtin else _encode_document(kinds)
+            self._documents[path] = _builtin_document(group, version) if is_builtin else dumps(_build_document(kinds))
         return self._documents[path]
 
     def _drop_outdated(self) -> None:
@@ -67,11 +65,11 @@ class OpenApi:
 @cache
 def _builtin_document(group: str, version: str) -> bytes:
     """The document of a version that only has Kubernetes' own kinds, shared by all clusters."""
-    return _encode_document([kind for kind in builtin_kinds() if (kind.group, kind.version) == (group, version)])
+    return dumps(_build_document(KindTable().in_version(group, version)))
 
 
-def _encode_document(kinds: list[Kind]) -> bytes:
-    return dumps(_build_document(kinds))
+def _format_path(group: str, version: str) -> str:
+    return f"apis/{group}/{version}" if group else f"api/{version}"
 
 
 def _build_document(kinds: list[Kind]) -> dict[str, object]:
@@ -86,9 +84,8 @@ def _build_document(kinds: list[Kind]) -> dict[str, object]:
         else:
             pending_schemas.append(name)
         schemas.setdefault(name, {})
-        base = f"/apis/{kind.group}/{kind.version}" if kind.group else f"/api/{kind.version}"
         namespace_path = "/namespaces/{namespace}" if kind.namespaced else ""
-        collection = f"{base}{namespace_path}/{kind.plural}"
+        collection = f"/{_format_path(kind.group, kind.version)}{namespace_path}/{kind.plural}"
         body = {"$ref": _PREFIX + name}
         paths[collection] = {
             "get": _build_operation("list", gvk),

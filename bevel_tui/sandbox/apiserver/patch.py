@@ -107,8 +107,6 @@ def _get_value(document: object, path: list[str]) -> object:
         if isinstance(document, list):
             document = document[_parse_index(part, len(document))]
         elif isinstance(document, dict):
-            if part not in document:
-                raise KeyError(f"missing path {part}")
             document = document[part]
         else:
             raise KeyError(f"missing path {part}")
@@ -175,8 +173,7 @@ def _merge_map(target: MutableObject, patch: MutableObject, type_: Type) -> Muta
         child = type_.child(key)
         old = result.get(key)
         if isinstance(value, dict):
-            merged = _merge_map(old if isinstance(old, dict) else {}, value, child)
-            result[key] = merged
+            result[key] = _merge_map(old if isinstance(old, dict) else {}, value, child)
         elif isinstance(value, list):
             order = patch.get(f"$setElementOrder/{key}")
             result[key] = _merge_list(old if isinstance(old, list) else [], value, child, order, key)

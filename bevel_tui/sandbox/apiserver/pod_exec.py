@@ -12,18 +12,15 @@ import asyncio
 import contextlib
 import json
 import re
-from typing import TYPE_CHECKING
 
 from aiohttp import web
 
 from bevel_tui.clusters.kube import port_forward
-from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.objects import KubeObject, MutableObject, Pod
+from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.pod_logs import container_of
-
-if TYPE_CHECKING:
-    from bevel_tui.records.objects import MutableObject
-    from bevel_tui.sandbox.apiserver.state import ClusterState
+from bevel_tui.sandbox.apiserver.state import ClusterState
 
 #: the versions of the protocol with exit codes
 _PROTOCOLS = ("v5.channel.k8s.io", "v4.channel.k8s.io")
@@ -56,14 +53,9 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
             raise _no_containers()
         ended = await cluster.commands(pod["metadata"]["namespace"], pod["metadata"]["name"], container, command)
         await socket.prepare(request)
-        await _send(socket, _STDOUT, ended.output.encode())
-        await _send(socket, _STDERR, ended.errors.encode())
-        await _send(socket, _ERROR, _build_exit_status(ended.code))
-        await socket.close()
-        return socket
-    await socket.prepare(request)
-    exit_code = 0
-    if request.query.get("stdin") == "true":
+        await _send_result(socket, ended)
+    elif request.query.get("stdin") == "true":
+        await socket.prepare(request)
         size = int(next(argument for argument in command if re.fullmatch(r"\d+", argument)))
         received_data = bytearray()
         while len(received_data) < size:
@@ -74,17 +66,16 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
         try:
             cluster.volumes.write(volume, bytes(received_data))
         except ValueError as error:
-            await _send(socket, _STDERR, f"tar: {error}".encode())
-            exit_code = 1
+            await _send_result(socket, CommandResult(1, errors=f"tar: {error}"))
+        else:
+            await _send_result(socket, CommandResult(0))
     else:
+        await socket.prepare(request)
         # as from a real API server, the status can arrive before the last output
-        await _send(socket, _ERROR, _build_exit_status(0))
+        await _send_result(socket, CommandResult(0))
         archive = cluster.volumes.read(volume)
         for start in range(0, len(archive), _PIECE):
             await _send(socket, _STDOUT, archive[start : start + _PIECE])
-        await socket.close()
-        return socket
-    await _send(socket, _ERROR, _build_exit_status(exit_code))
     await socket.close()
     return socket
 
@@ -120,16 +111,18 @@ def _no_containers() -> ApiRefusal:
     return ApiRefusal(501, message, reason="NotImplemented")
 
 
-def _build_exit_status(code: int) -> bytes:
+async def _send_result(socket: web.WebSocketResponse, result: CommandResult) -> None:
+    await _send(socket, _STDOUT, result.output.encode())
+    await _send(socket, _STDERR, result.errors.encode())
     status: dict[str, object] = {"metadata": {}, "status": "Success"}
-    if code:
+    if code := result.code:
         status |= {
             "status": "Failure",
             "message": f"command terminated with non-zero exit code: exit code {code}",
             "reason": "NonZeroExitCode",
             "details": {"causes": [{"reason": "ExitCode", "message": str(code)}]},
         }
-    return json.dumps(status).encode()
+    await _send(socket, _ERROR, json.dumps(status).encode())
 
 
 def _find_mounted_volume(cluster: ClusterState, pod: MutableObject, container: str, folder: str) -> str | None:

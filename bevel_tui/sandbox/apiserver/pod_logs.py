@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from aiohttp import web
 
-from bevel_tui.records.objects import ContainerStatus, Pod
+from bevel_tui.records.objects import ContainerStatus, MutableObject, Pod
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request, method_not_allowed, no_such_path, not_found
 from bevel_tui.sandbox.apiserver.logs import Log, send_log
-
-if TYPE_CHECKING:
-    from bevel_tui.records.objects import MutableObject
-    from bevel_tui.sandbox.apiserver.state import ClusterState
+from bevel_tui.sandbox.apiserver.state import ClusterState
 
 
 def container_of(pod: MutableObject, asked: str | None) -> str:

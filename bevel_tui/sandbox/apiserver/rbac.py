@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
-from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, forbidden, invalid
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, forbidden, invalid, wrong
 from bevel_tui.sandbox.apiserver.store import Store
 
 #: its members may do everything, independent of roles
@@ -85,14 +85,7 @@ class AccessControl:
         refusal_reason = (
             f'User "{user.name}" cannot {wanted.verb} resource "{resource_label}" in API group "{wanted.group}"{scope}'
         )
-        full = f"{wanted.resource}.{wanted.group}" if wanted.group else wanted.resource
-        subject = f'{full} "{wanted.name}"' if wanted.name else full
-        details = {"kind": wanted.resource}
-        if wanted.name:
-            details["name"] = wanted.name
-        if wanted.group:
-            details["group"] = wanted.group
-        raise ApiRefusal(403, f"{subject} is forbidden: {refusal_reason}", details=details)
+        raise forbidden(wanted.resource, wanted.group, wanted.name, refusal_reason)
 
     def allowed(self, user: User, wanted: Attributes) -> bool:
         """Whether the user has the permission."""
@@ -227,23 +220,16 @@ def answer_review(access: AccessControl, user: User, kind: str, body: object, na
     if kind == "SelfSubjectRulesReview":
         rules = list(access.rules(user, spec.text("namespace")))
         status = {
-            "resourceRules": [
-                _select_members(r, "verbs", "apiGroups", "resources", "resourceNames")
-                for r in rules
-                if r.get("resources")
-            ],
-            "nonResourceRules": [
-                _select_members(r, "verbs", "nonResourceURLs") for r in rules if r.get("nonResourceURLs")
-            ],
+            "resourceRules": _select_rules(rules, "resources", "apiGroups", "resourceNames"),
+            "nonResourceRules": _select_rules(rules, "nonResourceURLs"),
             "incomplete": False,
         }
         return {**obj, "status": status}
     if kind in {"SubjectAccessReview", "LocalSubjectAccessReview"}:
         user = User(spec.text("user"), spec.texts("groups"))
     if bool(spec.get("resourceAttributes")) == bool(spec.get("nonResourceAttributes")):
-        text = "Invalid value: null: exactly one of nonResourceAttributes or resourceAttributes must be specified"
-        cause = Cause("FieldValueInvalid", text, "spec.resourceAttributes")
-        raise invalid("", "authorization.k8s.io", "", [cause])
+        text = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
+        raise invalid("", "authorization.k8s.io", "", [wrong("spec.resourceAttributes", None, text)])
     resource, other = spec.part("resourceAttributes"), spec.part("nonResourceAttributes")
     attributes = Attributes(
         verb=resource.text("verb") or other.text("verb"),
@@ -257,5 +243,6 @@ def answer_review(access: AccessControl, user: User, kind: str, body: object, na
     return {**obj, "status": {"allowed": access.allowed(user, attributes)}}
 
 
-def _select_members(rule: Object, *keys: str) -> MutableObject:
-    return {key: rule[key] for key in keys if rule.get(key)}
+def _select_rules(rules: list[Object], subject: str, *other_keys: str) -> list[Object]:
+    keys = ("verbs", subject, *other_keys)
+    return [{key: rule[key] for key in keys if rule.get(key)} for rule in rules if rule.get(subject)]

@@ -2,36 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Mapping
 
 from aiohttp import web
 
-from bevel_tui.records.objects import KubeObject, MutableObject
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject
 from bevel_tui.sandbox.apiserver import patch, rbac, scale, selectors, structure, table
 from bevel_tui.sandbox.apiserver.bodies import Body
-from bevel_tui.sandbox.apiserver.deletion import bind_pod, evict_pod
 from bevel_tui.sandbox.apiserver.errors import (
     ApiRefusal,
-    Cause,
     NoSuchPath,
     bad_request,
+    build_details,
+    build_status,
     expired,
     invalid,
     method_not_allowed,
     no_such_path,
+    required,
+    unsupported,
     unsupported_media_type,
 )
-from bevel_tui.sandbox.apiserver.kinds import Kind
+from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.pod_exec import forward_pod_port, pod_exec
 from bevel_tui.sandbox.apiserver.pod_logs import pod_log
+from bevel_tui.sandbox.apiserver.state import ClusterState
 from bevel_tui.sandbox.apiserver.store import dumps
 from bevel_tui.sandbox.apiserver.targets import RequestTarget
 from bevel_tui.sandbox.apiserver.verbs import Write
 from bevel_tui.sandbox.apiserver.watch import Stream, parse_version, too_large
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.apiserver.state import ClusterState
 
 _REVIEWS = {
     "SelfSubjectAccessReview",
@@ -55,82 +54,78 @@ _RETURNED = {
 }
 _PATCHES = ("application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml", "application/apply-patch+cbor")  # fmt: skip
 _STRATEGIC = "application/strategic-merge-patch+json"
+_DELETE_OPTIONS: Mapping[str, Callable[[str], object]] = {
+    "propagationPolicy": str,
+    "gracePeriodSeconds": int,
+    "orphanDependents": lambda text: text == "true",
+}
+_HEADERS = {"Content-Type": "application/json", "Cache-Control": "no-cache, private"}
 
 
-class ResourceHandler:
-    """Answers the requests for resources of one cluster."""
+class ResourceRequest:
+    """One request for a resource. Its creation and `answer` raise Refusal."""
 
-    def __init__(self, cluster: ClusterState) -> None:
-        self._cluster = cluster
-        self._api = cluster.api
+    def __init__(
+        self, cluster: ClusterState, request: web.BaseRequest, target: RequestTarget, verb: str, user: rbac.User
+    ) -> None:
+        self._cluster, self._api, self._store = cluster, cluster.api, cluster.store
+        self._request, self._query, self._accept = request, request.query, request.headers.get("Accept", "")
+        self._target, self._verb, self._user = target, verb, user
+        self._kind = _find_kind(cluster.kinds, target, verb)
+        #: the first arguments of the verbs for one object
+        self._place = (self._kind, target.namespace, target.name or "")
 
-    def _find_kind(self, target: RequestTarget, verb: str) -> Kind:
-        kind = self._cluster.kinds.at(target.group, target.version, target.plural)
-        if kind is None and target.version not in self._cluster.kinds.group_versions().get(target.group, ()):
-            raise NoSuchPath
-        if kind is None or (target.namespace is not None and not kind.namespaced):
-            raise no_such_path()
-        if kind.namespaced and target.namespace is None and verb not in {"list", "watch"}:
-            raise no_such_path() if target.name else method_not_allowed()
-        return kind
-
-    async def answer(
-        self, request: web.BaseRequest, target: RequestTarget, verb: str, user: rbac.User
-    ) -> web.StreamResponse:
-        """Answer a request. Raises Refusal."""
-        kind = self._find_kind(target, verb)
-        if target.subresource:
-            return await self._answer_subresource(request, kind, target, verb, user)
-        if verb not in kind.verbs:
+    async def answer(self) -> web.StreamResponse:
+        if self._target.subresource:
+            return await self._answer_subresource()
+        if self._verb not in self._kind.verbs:
             raise method_not_allowed()
-        query = request.query
-        match verb:
+        return await self._answer_verb()
+
+    async def _answer_verb(self) -> web.StreamResponse:
+        kind, namespace, _ = self._place
+        match self._verb:
             case "get":
-                obj = self._api.get(kind, target.namespace, target.name or "")
-                return self._object_response(request, kind, obj)
+                return self._object_response(self._api.get(*self._place))
             case "list":
-                return self._answer_list(request, kind, target)
+                return self._answer_list()
             case "watch":
-                return await self._answer_watch(request, kind, target)
-            case "create":
-                body = await Body.read(request)
-                if kind.kind in _REVIEWS:
-                    return _json_response(
-                        rbac.answer_review(self._cluster.access, user, kind.kind, body.value, target.namespace), 201
-                    )
-                write = self._build_write(request, body, user)
-                obj = self._api.create(kind, target.namespace, body.value, write)
-                return self._object_response(request, kind, obj, 201, write)
-            case "update":
-                body = await Body.read(request)
-                write = self._build_write(request, body, user)
-                obj = self._api.update(kind, target.namespace, target.name or "", body.value, write)
-                return self._object_response(request, kind, obj, 200, write)
-            case "patch":
-                return await self._answer_patch(request, kind, target, user)
-            case "delete":
-                options = await self._read_delete_options(request)
-                dry = _is_dry_run(query) or bool(options.get("dryRun"))
-                last, is_removed = self._cluster.lifecycle.delete(
-                    kind, target.namespace, target.name or "", options, dry_run=dry
+                return await self._answer_watch()
+            case "create" if kind.kind in _REVIEWS:
+                review = (await Body.read(self._request)).value
+                return _json_response(
+                    rbac.answer_review(self._cluster.access, self._user, kind.kind, review, namespace), 201
                 )
+            case "create":
+                body, write = await self._read_write()
+                return self._object_response(self._api.create(kind, namespace, body, write), 201, write)
+            case "update":
+                return await self._answer_update()
+            case "patch":
+                return await self._answer_patch()
+            case "delete":
+                options = await self._read_delete_options()
+                dry = _is_dry_run(self._query) or bool(options.get("dryRun"))
+                last, is_removed = self._cluster.lifecycle.delete(*self._place, options, dry_run=dry)
                 if is_removed and kind.resource not in _RETURNED:
-                    return _json_response(_success_status(kind, last))
-                return self._object_response(request, kind, last)
-        return await self._delete_collection(request, kind, target)
+                    details = build_details(kind.plural, kind.group, last["metadata"]["name"])
+                    return _json_response(build_status("Success", details={**details, "uid": last["metadata"]["uid"]}))
+                return self._object_response(last)
+        return await self._delete_collection()
 
     # ------------------------------------------------------------ reading
 
-    def _build_predicate(
-        self, kind: Kind, query: Mapping[str, str], target: RequestTarget
-    ) -> selectors.Predicate | None:
-        label_predicate = selectors.parse_labels(query["labelSelector"]) if query.get("labelSelector") else None
-        fields = query.get("fieldSelector")
-        return selectors.combine(label_predicate, selectors.parse_fields(fields, kind) if fields else None)
+    def _build_predicate(self) -> selectors.Predicate | None:
+        labels, fields = self._query.get("labelSelector"), self._query.get("fieldSelector")
+        label_predicate = selectors.parse_labels(labels) if labels else None
+        return selectors.combine(label_predicate, selectors.parse_fields(fields, self._kind) if fields else None)
 
-    def _find_list_start(self, kind: Kind, query: Mapping[str, str]) -> tuple[int, tuple[str, str] | None]:
+    def _list_matching(self, matches: selectors.Predicate | None) -> list[MutableObject]:
+        return list(filter(matches, self._store.collection(self._kind.resource).all(self._target.namespace)))
+
+    def _find_list_start(self) -> tuple[int, tuple[str, str] | None]:
         """The version of a list, and the last key of its previous page. Raises Refusal: 400, 410, 504."""
-        store = self._cluster.store
+        store, query = self._store, self._query
         selectors.check_parameters(query)
         requested_version = parse_version(query["resourceVersion"]) if query.get("resourceVersion") else 0
         if requested_version > store.version:
@@ -140,7 +135,7 @@ class ResourceHandler:
         if not query.get("continue"):
             return store.version, None
         version, start = selectors.parse_token(query["continue"])
-        if store.since(kind.resource, version) is None:
+        if store.since(self._kind.resource, version) is None:
             message = (
                 "The provided continue parameter is too old to display a consistent list result. "
                 "You can start a new list without the continue parameter."
@@ -148,243 +143,186 @@ class ResourceHandler:
             raise expired(message, selectors.make_token(store.version, *start))
         return version, start
 
-    def _answer_list(self, request: web.BaseRequest, kind: Kind, target: RequestTarget) -> web.Response:
-        query, store = request.query, self._cluster.store
-        matches = self._build_predicate(kind, query, target)
-        version, start = self._find_list_start(kind, query)
-        limit = int(query.get("limit") or 0)
-        objects: list[MutableObject] = []
+    def _answer_list(self) -> web.Response:
+        matches = self._build_predicate()
+        version, start = self._find_list_start()
+        limit = int(self._query.get("limit") or 0)
         meta: MutableObject = {"resourceVersion": str(version)}
-        matching_objects = [
-            o for o in store.collection(kind.resource).all(target.namespace) if matches is None or matches(o)
-        ]
-        for n, obj in enumerate(matching_objects):
-            key = (obj["metadata"].get("namespace") or "", obj["metadata"]["name"])
-            if start is not None and key <= start:
-                continue
-            if limit and len(objects) == limit:
-                last = objects[-1]["metadata"]
-                meta["continue"] = selectors.make_token(version, last.get("namespace") or "", last["name"])
-                if matches is None:
-                    meta["remainingItemCount"] = len(matching_objects) - n
-                break
-            objects.append(obj)
-        return self._list_response(request, kind, objects, meta)
-
-    def _list_response(
-        self, request: web.BaseRequest, kind: Kind, objects: list[MutableObject], meta: MutableObject
-    ) -> web.Response:
-        accept = request.headers.get("Accept", "")
-        if "as=Table" in accept:
-            include = request.query.get("includeObject") or "Metadata"
-            rows = [_convert_version(o, kind) for o in objects]
-            return _json_response(table.build_table(kind, rows, meta, include))
-        if "as=PartialObjectMetadataList" in accept:
-            items = [table.partial_metadata(o) for o in objects]
-            return _json_response({"kind": "PartialObjectMetadataList", "apiVersion": "meta.k8s.io/v1", "metadata": meta, "items": items})  # fmt: skip
-        if kind.custom:
-            items = [_convert_version(o, kind) for o in objects]
+        objects = self._list_matching(matches)
+        if start is not None:
+            objects = [obj for obj in objects if _sort_key(obj) > start]
+        if 0 < limit < len(objects):
+            meta["continue"] = selectors.make_token(version, *_sort_key(objects[limit - 1]))
+            if matches is None:
+                meta["remainingItemCount"] = len(objects) - limit
+            del objects[limit:]
+        if "as=Table" in self._accept:
+            return _json_response(self._build_table(objects, meta))
+        if "as=PartialObjectMetadataList" in self._accept:
+            items = [table.partial_metadata(obj) for obj in objects]
+            return _list_response("PartialObjectMetadataList", "meta.k8s.io/v1", meta, items)
+        if self._kind.custom:
+            items = [_convert_version(obj, self._kind) for obj in objects]
         else:  # items of a typed list carry neither apiVersion nor kind
-            items = [{k: v for k, v in o.items() if k not in {"apiVersion", "kind"}} for o in objects]
-        return _json_response(
-            {"kind": kind.list_kind, "apiVersion": kind.api_version, "metadata": meta, "items": items}
-        )
+            items = [{k: v for k, v in obj.items() if k not in {"apiVersion", "kind"}} for obj in objects]
+        return _list_response(self._kind.list_kind, self._kind.api_version, meta, items)
 
-    async def _answer_watch(self, request: web.BaseRequest, kind: Kind, target: RequestTarget) -> web.StreamResponse:
-        accept = request.headers.get("Accept", "")
-        include = request.query.get("includeObject") or "Metadata"
-
+    async def _answer_watch(self) -> web.StreamResponse:
         def render(obj: MutableObject, first: bool) -> MutableObject:
-            obj = _convert_version(obj, kind)
-            if "as=Table" in accept:
-                meta = {"resourceVersion": obj["metadata"]["resourceVersion"]}
-                return table.build_table(kind, [obj], meta, include, headers=first)
-            return table.partial_metadata(obj) if "as=PartialObjectMetadata" in accept else obj
+            if "as=Table" in self._accept:
+                return self._build_table([obj], {"resourceVersion": obj["metadata"]["resourceVersion"]}, headers=first)
+            if "as=PartialObjectMetadata" in self._accept:
+                return table.partial_metadata(obj)
+            return _convert_version(obj, self._kind)
 
-        matches = self._build_predicate(kind, request.query, target)
-        stream = Stream(
-            self._cluster.store, kind, target.namespace, request.query, matches, render, self._cluster.bookmark_interval
-        )
-        try:
-            response = web.StreamResponse(
-                headers={"Content-Type": "application/json", "Cache-Control": "no-cache, private"}
-            )
-            response.enable_chunked_encoding()
-            await response.prepare(request)
-            await stream.write_to(response)
-            await response.write_eof()
-        except ConnectionError:
-            pass  # the client went, as watchers do
-        finally:
-            stream.close()
+        matches, interval = self._build_predicate(), self._cluster.bookmark_interval
+        stream = Stream(self._store, self._kind, self._target.namespace, self._query, matches, render, interval)
+        response = web.StreamResponse(headers=_HEADERS)
+        await stream.send(self._request, response)
         return response
 
     # ------------------------------------------------------------ writing
 
-    def _build_write(self, request: web.BaseRequest, body: Body, user: rbac.User, subresource: str = "") -> Write:
-        query = request.query
-        agent = request.headers.get("User-Agent", "")
-        manager = query.get("fieldManager") or agent.partition("/")[0][:128] or "unknown"
-        return Write(
-            manager=manager,
-            dry_run=_is_dry_run(query),
-            validation=structure.strict_mode(query.get("fieldValidation")),
-            subresource=subresource,
+    async def _read_write(self) -> tuple[object, Write]:
+        """The body and the parameters of a write."""
+        body, agent = await Body.read(self._request), self._request.headers.get("User-Agent", "")
+        return body.value, Write(
+            manager=self._query.get("fieldManager") or agent.partition("/")[0][:128] or "unknown",
+            dry_run=_is_dry_run(self._query),
+            validation=structure.strict_mode(self._query.get("fieldValidation")),
+            subresource=self._target.subresource,
             duplicates=body.duplicates,
-            guard=lambda kind, obj: self._cluster.access.check_grant(user, kind.resource, obj),
+            guard=lambda kind, obj: self._cluster.access.check_grant(self._user, kind.resource, obj),
         )
 
-    async def _answer_patch(
-        self, request: web.BaseRequest, kind: Kind, target: RequestTarget, user: rbac.User
-    ) -> web.Response:
-        media = request.content_type
-        accepted = _PATCHES[:3] if kind.custom else (*_PATCHES[:2], _STRATEGIC, *_PATCHES[2:])
+    async def _answer_update(self) -> web.Response:
+        body, write = await self._read_write()
+        return self._object_response(self._api.update(*self._place, body, write), 200, write)
+
+    async def _answer_patch(self) -> web.Response:
+        media = self._request.content_type
+        accepted = _PATCHES[:3] if self._kind.custom else (*_PATCHES[:2], _STRATEGIC, *_PATCHES[2:])
         if media not in accepted or media.endswith("cbor"):
             raise unsupported_media_type(accepted)
-        body = await Body.read(request)
-        write = self._build_write(request, body, user, target.subresource)
-        name = target.name or ""
+        body, write = await self._read_write()
         if media == "application/apply-patch+yaml":
-            manager = request.query.get("fieldManager")
-            if not manager:
-                cause = Cause("FieldValueRequired", "Required value: is required for apply patch", "fieldManager")
-                raise invalid("PatchOptions", "meta.k8s.io", "", [cause])
-            force = request.query.get("force") in {"true", "1"}
-            obj, created = self._api.apply(kind, target.namespace, name, body.value, write, force=force)
-            return self._object_response(request, kind, obj, 201 if created else 200, write)
-        if request.query.get("force"):
+            if not self._query.get("fieldManager"):
+                raise invalid(
+                    "PatchOptions", "meta.k8s.io", "", [required("fieldManager", "is required for apply patch")]
+                )
+            obj, created = self._api.apply(*self._place, body, write, force=self._query.get("force") in {"true", "1"})
+            return self._object_response(obj, 201 if created else 200, write)
+        if self._query.get("force"):
             raise ApiRefusal(422, 'PatchOptions.meta.k8s.io "" is invalid: force: Forbidden: may not be specified for non-apply patch')  # fmt: skip
 
         def change(live: MutableObject) -> object:
             if media == "application/json-patch+json":
-                return patch.json_patch(live, body.value)
-            if not isinstance(body.value, dict):
+                return patch.json_patch(live, body)
+            if not isinstance(body, dict):
                 raise bad_request("the patch is no object")
             if media == "application/merge-patch+json":
-                return patch.merge_patch(live, body.value)
-            return patch.strategic_merge_patch(live, body.value, kind.type)
+                return patch.merge_patch(live, body)
+            return patch.strategic_merge_patch(live, body, self._kind.type)
 
-        obj = self._api.modify(kind, target.namespace, name, change, write)
-        return self._object_response(request, kind, obj, 200, write)
+        return self._object_response(self._api.modify(*self._place, change, write), 200, write)
 
-    async def _read_delete_options(self, request: web.BaseRequest) -> MutableObject:
+    async def _read_delete_options(self) -> MutableObject:
         """The DeleteOptions from a request's body, or else from its parameters."""
         options: MutableObject = {}
-        if request.can_read_body:
-            body = await Body.read(request, optional=True)
+        if self._request.can_read_body:
+            body = await Body.read(self._request, optional=True)
             options = body.value if isinstance(body.value, dict) else {}
-        for key in ("propagationPolicy", "gracePeriodSeconds", "orphanDependents"):
-            if key not in options and request.query.get(key):
-                value = request.query[key]
-                options[key] = (
-                    int(value) if key.endswith("Seconds") else value == "true" if key.startswith("orphan") else value
-                )
-        if options.get("propagationPolicy") not in {None, "Orphan", "Background", "Foreground"}:
-            text = f'Unsupported value: "{options["propagationPolicy"]}": supported values: "Foreground", "Background", "Orphan", "nil"'
-            cause = Cause("FieldValueNotSupported", text, "propagationPolicy")
+        for key, parse in _DELETE_OPTIONS.items():
+            if key not in options and self._query.get(key):
+                options[key] = parse(self._query[key])
+        if (policy := options.get("propagationPolicy")) not in {None, "Orphan", "Background", "Foreground"}:
+            cause = unsupported("propagationPolicy", policy, ["Foreground", "Background", "Orphan", "nil"])
             raise invalid("DeleteOptions", "meta.k8s.io", "", [cause])
         return options
 
-    async def _delete_collection(self, request: web.BaseRequest, kind: Kind, target: RequestTarget) -> web.Response:
-        options = await self._read_delete_options(request)
-        matches = self._build_predicate(kind, request.query, target)
-        matching_objects = [
-            o
-            for o in self._cluster.store.collection(kind.resource).all(target.namespace)
-            if matches is None or matches(o)
-        ]
-        deleted = []
-        for obj in matching_objects:
-            meta = obj["metadata"]
-            dry = _is_dry_run(request.query)
-            deleted.append(
-                self._cluster.lifecycle.delete(kind, meta.get("namespace"), meta["name"], options, dry_run=dry)[0]
-            )
-        meta = {"resourceVersion": str(self._cluster.store.version)}
-        items = [_convert_version(o, kind) for o in deleted]
-        return _json_response(
-            {"kind": kind.list_kind, "apiVersion": kind.api_version, "metadata": meta, "items": items}
-        )
+    async def _delete_collection(self) -> web.Response:
+        kind, options = self._kind, await self._read_delete_options()
+        items = []
+        for obj in map(KubeObject, self._list_matching(self._build_predicate())):
+            dry = _is_dry_run(self._query)
+            last, _ = self._cluster.lifecycle.delete(kind, obj.namespace, obj.name, options, dry_run=dry)
+            items.append(_convert_version(last, kind))
+        return _list_response(kind.list_kind, kind.api_version, {"resourceVersion": str(self._store.version)}, items)
 
     # ------------------------------------------------------------ subresources
 
-    async def _answer_subresource(
-        self, request: web.BaseRequest, kind: Kind, target: RequestTarget, verb: str, user: rbac.User
-    ) -> web.StreamResponse:
-        name, namespace, sub = target.name or "", target.namespace, target.subresource
-        is_pod = kind.resource == "pods"
-        created = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}
-        if is_pod and (sub, verb) == ("binding", "create"):
-            bind_pod(self._cluster.lifecycle, kind, namespace or "", name, (await Body.read(request)).value or {})
-            return _json_response(created, 201)
-        if sub not in kind.subresources:
+    async def _answer_subresource(self) -> web.StreamResponse:
+        sub, verb, is_pod = self._target.subresource, self._verb, self._kind.resource == "pods"
+        if is_pod and verb == "create" and sub in {"binding", "eviction"}:
+            body, lifecycle = JsonView((await Body.read(self._request)).value), self._cluster.lifecycle
+            if sub == "binding":
+                lifecycle.bind_pod(*self._place, body)
+            else:  # without disruption budgets
+                lifecycle.delete(*self._place, body.part("deleteOptions"), dry_run=_is_dry_run(self._query))
+            return _json_response(build_status("Success", code=201), 201)
+        if sub not in self._kind.subresources:
             raise no_such_path()
         if is_pod and (sub in {"exec", "portforward"} or (sub, verb) == ("log", "get")):
             stream = {"log": pod_log, "exec": pod_exec, "portforward": forward_pod_port}[sub]
-            return await stream(self._cluster, request, self._api.get(kind, namespace, name))
-        if is_pod and (sub, verb) == ("eviction", "create"):
-            body = await Body.read(request)
-            dry = _is_dry_run(request.query)
-            evict_pod(self._cluster.lifecycle, kind, namespace or "", name, body.value or {}, dry_run=dry)
-            return _json_response(created, 201)
-        if verb not in kind.subresources[sub]:
+            return await stream(self._cluster, self._request, self._api.get(*self._place))
+        if verb not in self._kind.subresources[sub]:
             raise method_not_allowed()
         if sub == "scale":
-            return await self._answer_scale(request, kind, target, verb, user)
-        if verb == "get":
-            return self._object_response(request, kind, self._api.get(kind, namespace, name))
-        if verb == "patch":
-            return await self._answer_patch(request, kind, target, user)
-        body = await Body.read(request)
-        write = self._build_write(request, body, user, sub)
-        return self._object_response(
-            request, kind, self._api.update(kind, namespace, name, body.value, write), 200, write
-        )
+            return await self._answer_scale()
+        return await (self._answer_verb() if verb in {"get", "patch"} else self._answer_update())
 
-    async def _answer_scale(
-        self, request: web.BaseRequest, kind: Kind, target: RequestTarget, verb: str, user: rbac.User
-    ) -> web.Response:
-        name = target.name or ""
-        live = self._api.get(kind, target.namespace, name)
-        current = scale.scale_of(kind, live)
-        if verb == "get":
+    async def _answer_scale(self) -> web.Response:
+        current = scale.scale_of(self._kind, self._api.get(*self._place))
+        if self._verb == "get":
             return _json_response(current)
-        body = await Body.read(request)
-        write = self._build_write(request, body, user, "scale")
-        scale_document = body.value
-        if verb == "patch":
-            match request.content_type:
-                case "application/json-patch+json":
-                    scale_document = patch.json_patch(current, body.value)
-                case _:
-                    scale_document = patch.merge_patch(current, body.value)
-        replicas, version = scale.parse_replicas(scale_document), KubeObject(scale_document).meta.get("resourceVersion")
+        document, write = await self._read_write()
+        if self._verb == "patch":
+            is_json_patch = self._request.content_type == "application/json-patch+json"
+            document = (patch.json_patch if is_json_patch else patch.merge_patch)(current, document)
+        replicas, version = scale.parse_scale(document)
 
         def change(obj: MutableObject) -> MutableObject:
             if version:
                 obj["metadata"]["resourceVersion"] = version
-            return scale.set_replicas(kind, obj, replicas)
+            return scale.set_replicas(self._kind, obj, replicas)
 
-        return _json_response(scale.scale_of(kind, self._api.modify(kind, target.namespace, name, change, write)))
+        return _json_response(scale.scale_of(self._kind, self._api.modify(*self._place, change, write)))
 
     # ------------------------------------------------------------ answers
 
-    def _object_response(
-        self, request: web.BaseRequest, kind: Kind, obj: MutableObject, status: int = 200, write: Write | None = None
-    ) -> web.Response:
-        obj = _convert_version(obj, kind)
-        accept = request.headers.get("Accept", "")
-        if "as=Table" in accept:
-            include = request.query.get("includeObject") or "Metadata"
+    def _build_table(self, objects: list[MutableObject], meta: MutableObject, *, headers: bool = True) -> MutableObject:
+        rows = [_convert_version(obj, self._kind) for obj in objects]
+        return table.build_table(
+            self._kind, rows, meta, self._query.get("includeObject") or "Metadata", headers=headers
+        )
+
+    def _object_response(self, obj: MutableObject, status: int = 200, write: Write | None = None) -> web.Response:
+        if "as=Table" in self._accept:
             meta = {"resourceVersion": obj["metadata"].get("resourceVersion", "")}
-            return _json_response(table.build_table(kind, [obj], meta, include), status)
-        if "as=PartialObjectMetadata;" in accept:
-            obj = table.partial_metadata(obj)
-        response = _json_response(obj, status)
+            return _json_response(self._build_table([obj], meta), status)
+        is_partial = "as=PartialObjectMetadata;" in self._accept
+        response = _json_response(
+            table.partial_metadata(obj) if is_partial else _convert_version(obj, self._kind), status
+        )
         for warning in write.warnings if write else ():
             text = warning.replace("\\", "\\\\").replace('"', '\\"')
             response.headers.add("Warning", f'299 - "{text}"')
         return response
+
+
+def _find_kind(kinds: KindTable, target: RequestTarget, verb: str) -> Kind:
+    kind = kinds.at(target.group, target.version, target.plural)
+    if kind is None and not kinds.in_version(target.group, target.version):
+        raise NoSuchPath
+    if kind is None or (target.namespace is not None and not kind.namespaced):
+        raise no_such_path()
+    if kind.namespaced and target.namespace is None and verb not in {"list", "watch"}:
+        raise no_such_path() if target.name else method_not_allowed()
+    return kind
+
+
+def _sort_key(obj: MutableObject) -> tuple[str, str]:
+    return obj["metadata"].get("namespace") or "", obj["metadata"]["name"]
 
 
 def _convert_version(obj: MutableObject, kind: Kind) -> MutableObject:
@@ -393,16 +331,11 @@ def _convert_version(obj: MutableObject, kind: Kind) -> MutableObject:
 
 
 def _json_response(document: object, status: int = 200) -> web.Response:
-    headers = {"Content-Type": "application/json", "Cache-Control": "no-cache, private"}
-    return web.Response(body=dumps(document), status=status, headers=headers)
+    return web.Response(body=dumps(document), status=status, headers=_HEADERS)
 
 
-def _success_status(kind: Kind, obj: MutableObject) -> MutableObject:
-    details: MutableObject = {"name": obj["metadata"]["name"]}
-    if kind.group:
-        details["group"] = kind.group
-    details |= {"kind": kind.plural, "uid": obj["metadata"]["uid"]}
-    return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details}
+def _list_response(kind: str, api_version: str, meta: MutableObject, items: list[MutableObject]) -> web.Response:
+    return _json_response({"kind": kind, "apiVersion": api_version, "metadata": meta, "items": items})
 
 
 def _is_dry_run(query: Mapping[str, str]) -> bool:

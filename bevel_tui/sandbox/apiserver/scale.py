@@ -6,11 +6,7 @@ from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Workl
 from bevel_tui.sandbox.apiserver.errors import bad_request
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
-_PATHS = {
-    "specReplicasPath": ".spec.replicas",
-    "statusReplicasPath": ".status.replicas",
-    "labelSelectorPath": "",
-}
+_PATHS = {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}
 
 
 def scale_of(kind: Kind, obj: MutableObject) -> MutableObject:
@@ -32,12 +28,13 @@ def scale_of(kind: Kind, obj: MutableObject) -> MutableObject:
     }
 
 
-def parse_replicas(scale: object) -> int:
-    """The number of replicas in a Scale. Raises Refusal(400)."""
-    number = KubeObject(scale).spec.get("replicas", 0) if isinstance(scale, dict) else None
-    if not isinstance(number, int) or isinstance(number, bool) or number < 0:
+def parse_scale(document: object) -> tuple[int, str]:
+    """The number of replicas in a Scale, and the resourceVersion that it requires. Raises Refusal(400)."""
+    scale = KubeObject(document) if isinstance(document, dict) else None
+    number = None if scale is None else scale.spec.get("replicas", 0)
+    if scale is None or not isinstance(number, int) or isinstance(number, bool) or number < 0:
         raise bad_request("spec.replicas must be a number that is not negative")
-    return number
+    return number, scale.resource_version
 
 
 def set_replicas(kind: Kind, obj: MutableObject, number: int) -> MutableObject:

@@ -7,8 +7,8 @@ import json
 import re
 from collections.abc import Callable, Mapping
 
-from bevel_tui.records.objects import JsonView, Object
-from bevel_tui.sandbox.apiserver.errors import Cause, bad_request, invalid
+from bevel_tui.records.objects import Object
+from bevel_tui.sandbox.apiserver.errors import bad_request, invalid, not_allowed
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
 Predicate = Callable[[Object], bool]
@@ -23,25 +23,6 @@ def parse_labels(selector: str) -> Predicate:
     tests = [_parse_requirement(part) for part in _split_selector(selector)]
     # without a view, because every list and watch tests each object
     return lambda obj: all(test(obj["metadata"].get("labels") or {}) for test in tests)
-
-
-def label_map(selector: Object | None) -> Predicate:
-    """A metav1.LabelSelector (matchLabels, matchExpressions) as a predicate on maps of labels."""
-    tests: list[Predicate] = []
-    for key, value in JsonView(selector).mapping("matchLabels").items():
-        tests.append(_label_equals(key, value))
-    for expression in JsonView(selector).parts("matchExpressions"):
-        key, values = expression.text("key"), set(expression.texts("values"))
-        match expression.get("operator"):
-            case "In":
-                tests.append(_label_among(key, values))
-            case "NotIn":
-                tests.append(_negate(_label_among(key, values)))
-            case "Exists":
-                tests.append(_has_label(key))
-            case _:
-                tests.append(_negate(_has_label(key)))
-    return lambda object_labels: all(test(object_labels) for test in tests)
 
 
 def _split_selector(selector: str) -> list[str]:
@@ -65,7 +46,7 @@ def _parse_requirement(part: str) -> Predicate:
         key, operator, value = part_match.groups()
         if operator in "<>":
             return _compare_label(key, operator, value)
-        return _label_equals(key, value) if operator != "!=" else _negate(_label_equals(key, value))
+        return _label_among(key, {value}) if operator != "!=" else _negate(_label_among(key, {value}))
     if part_match := _EXISTS.match(part):
         return _negate(_has_label(part_match[2])) if part_match[1] else _has_label(part_match[2])
     tokens = part.split()
@@ -74,10 +55,6 @@ def _parse_requirement(part: str) -> Predicate:
     if len(tokens) > 2 and tokens[1] in {"in", "notin"}:
         raise bad_request(f"unable to parse requirement: found '{tokens[2]}' expected: '('")
     raise bad_request(f"unable to parse requirement: {part.strip()!r} is not a label requirement")
-
-
-def _label_equals(key: str, value: str) -> Predicate:
-    return lambda object_labels: object_labels.get(key) == value
 
 
 def _label_among(key: str, values: set[str]) -> Predicate:
@@ -196,11 +173,11 @@ def check_parameters(query: Mapping[str, str]) -> None:
     """Raise Refusal(422) if the parameters cannot be combined."""
     causes = []
     if query.get("resourceVersionMatch") and not query.get("resourceVersion"):
-        text = "Forbidden: resourceVersionMatch is forbidden unless resourceVersion is provided"
-        causes.append(Cause("FieldValueForbidden", text, "resourceVersionMatch"))
+        causes.append(
+            not_allowed("resourceVersionMatch", "resourceVersionMatch is forbidden unless resourceVersion is provided")
+        )
     if query.get("sendInitialEvents"):
-        text = "Forbidden: sendInitialEvents is forbidden for list"
-        causes.append(Cause("FieldValueForbidden", text, "sendInitialEvents"))
+        causes.append(not_allowed("sendInitialEvents", "sendInitialEvents is forbidden for list"))
     if causes:
         raise invalid("ListOptions", "meta.k8s.io", "", causes)
 

@@ -7,12 +7,12 @@ import socket
 import tarfile
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
-from typing import TYPE_CHECKING
 
 from aiohttp import web
 
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.apiserver.admission.quota import QuotaController
+from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.apiserver.crds import Definitions
 from bevel_tui.sandbox.apiserver.deletion import Lifecycle
 from bevel_tui.sandbox.apiserver.initial_objects import Bootstrap
@@ -23,9 +23,6 @@ from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
 from bevel_tui.sandbox.apiserver.verbs import Api
 from bevel_tui.sandbox.kubeconfig import KubeconfigEntry
 from bevel_tui.sandbox.server_certificates import CertificateAuthority
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.apiserver.command_result import CommandResult
 
 
 class ClusterState:
@@ -144,7 +141,7 @@ class VolumeFiles:
 
     def read(self, volume: str) -> bytes:
         """A volume's content. A new volume contains a file with the volume's name."""
-        return self._archives.setdefault(volume, _archive({"ledger": f"written in volume {volume}\n".encode()}))
+        return self._archives.setdefault(volume, _pack_ledger(f"written in volume {volume}\n".encode()))
 
     def write(self, volume: str, archive: bytes) -> None:
         """Replace a volume's content. Raises ValueError if `archive` is not an archive."""
@@ -156,11 +153,9 @@ class VolumeFiles:
         self._archives[volume] = archive
 
 
-def _archive(files: dict[str, bytes]) -> bytes:
-    made = io.BytesIO()
-    with tarfile.open(fileobj=made, mode="w:gz") as archive:
-        for name, content in files.items():
-            entry = tarfile.TarInfo(name)
-            entry.size = len(content)
-            archive.addfile(entry, io.BytesIO(content))
-    return made.getvalue()
+def _pack_ledger(content: bytes) -> bytes:
+    packed, entry = io.BytesIO(), tarfile.TarInfo("ledger")
+    entry.size = len(content)
+    with tarfile.open(fileobj=packed, mode="w:gz") as archive:
+        archive.addfile(entry, io.BytesIO(content))
+    return packed.getvalue()

@@ -103,7 +103,6 @@ class Store:
         collection = self._collections.get(resource)
         if collection is None:
             collection = self._collections[resource] = ObjectCollection(self.history)
-            collection.horizon = 0
         return collection
 
     def resources(self) -> list[str]:

@@ -68,11 +68,9 @@ def conform_object(
     """
     unknown: list[str] = []
     try:
-        return (
-            _prune_value(obj, type_, "", unknown)
-            if custom
-            else _conform_value(obj, type_, "", unknown, DecoderPosition(kind))
-        ), unknown
+        if custom:
+            return _prune_value(obj, type_, "", unknown), unknown
+        return _conform_value(obj, type_, "", unknown, DecoderPosition(kind)), unknown
     except TypeError as error:
         message = f'{kind} in version "{version}" cannot be handled as a {kind}: {error}'
         raise bad_request(message) from None

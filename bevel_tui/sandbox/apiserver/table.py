@@ -26,7 +26,7 @@ def build_table(
             "name": c.name,
             "type": c.type,
             "format": "name" if c.name == "Name" else "",
-            "description": c.description,
+            "description": "",
             "priority": 1 if c.wide else 0,
         }
         for c in columns
@@ -52,9 +52,7 @@ def columns_of(kind: Kind) -> list[Column]:
             Column(c["name"], _json_path_cell(c.get("jsonPath", "")), c.get("type", "string"), bool(c.get("priority")))
             for c in kind.columns
         ]
-        other_columns = [c for c in own_columns if c.name.lower() != "name"]
-        if not own_columns:
-            other_columns = [AGE]
+        other_columns = [c for c in own_columns if c.name.lower() != "name"] if own_columns else [AGE]
         dates = [c._replace(cell=age_cell(c.cell)) if c.type == "date" else c for c in other_columns]
         return [NAME, *dates]
     if kind.resource == "events":  # whose names say nothing

@@ -6,6 +6,7 @@ objects that they get from clients, but never modify stored objects.
 
 from __future__ import annotations
 
+import secrets
 import uuid
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -16,7 +17,6 @@ from bevel_tui.sandbox.apiserver.admission import (
     admission_webhooks,
     defaults,
     mesh_injection,
-    object_names,
     pod_defaults,
     pod_security,
     quota,
@@ -30,7 +30,9 @@ from bevel_tui.sandbox.apiserver.errors import (
     conflict,
     forbidden,
     invalid,
+    not_allowed,
     not_found,
+    wrong,
 )
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.store import Store, copy_tree
@@ -39,6 +41,8 @@ from bevel_tui.sandbox.clock import timestamp
 _SUFFIX = "bcdfghjklmnpqrstvwxz2456789"
 #: members that only a write to /status can change, and that a write to the main resource cannot
 _STATUS = ("status",)
+#: the members of the metadata that an update cannot change
+_FIXED = ("uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "generation", "generateName")
 
 
 @dataclass(slots=True)
@@ -98,12 +102,10 @@ class Api:
         obj = self._decode_object(kind, namespace, obj, write)
         live = self.get(kind, namespace, name)
         if obj["metadata"].get("name") not in {None, name}:
-            raise bad_request(
-                f"the name of the object ({obj['metadata']['name']}) does not match the name on the URL ({name})"
-            )
+            raise _refuse_other_name(obj, name)
         obj["metadata"]["name"] = name
         if kind.custom and not obj["metadata"].get("resourceVersion"):
-            cause = object_names.wrong("metadata.resourceVersion", 0, "must be specified for an update")
+            cause = wrong("metadata.resourceVersion", 0, "must be specified for an update")
             raise invalid(kind.kind, kind.group, name, [cause])
         return self._replace_object(kind, live, obj, write)
 
@@ -116,7 +118,7 @@ class Api:
         if not isinstance(changed_object, dict) or not isinstance(changed_object.get("metadata"), dict):
             raise bad_request("the patch does not leave an object")
         if changed_object["metadata"].get("name") != name:
-            cause = object_names.wrong("metadata.name", changed_object["metadata"].get("name"), "field is immutable")
+            cause = wrong("metadata.name", changed_object["metadata"].get("name"), "field is immutable")
             raise invalid(kind.kind, kind.group, name, [cause])
         obj = self._decode_object(kind, namespace, changed_object, write)
         return self._replace_object(kind, live, obj, write)
@@ -130,9 +132,7 @@ class Api:
             raise bad_request("an apply configuration must be an object")
         config.setdefault("metadata", {})
         if config["metadata"].get("name", name) != name:
-            raise bad_request(
-                f"the name of the object ({config['metadata']['name']}) does not match the name on the URL ({name})"
-            )
+            raise _refuse_other_name(config, name)
         if write.duplicates:
             duplicate_list = "\n".join(f"  {text}" for text in write.duplicates)
             yaml_error = (
@@ -172,9 +172,7 @@ class Api:
             obj["apiVersion"], obj["kind"] = version, name = kind.api_version, kind.kind
         if not name:
             raise bad_request("Object 'Kind' is missing")
-        if version != kind.api_version:
-            raise self._refuse_unexpected_kind(kind, str(version), str(name))
-        if name != kind.kind:
+        if (version, name) != (kind.api_version, kind.kind):
             raise self._refuse_unexpected_kind(kind, str(version), str(name))
         if isinstance(obj.get("metadata"), dict) and obj["metadata"].get("managedFields") == []:
             obj["metadata"]["managedFields"] = [{}]  # empty but present: reset them
@@ -211,11 +209,7 @@ class Api:
 
     def _generate_name(self, kind: Kind, namespace: str | None, stem: str) -> str:
         while True:
-            number, suffix = uuid.uuid4().int, ""
-            for _ in range(5):
-                number, place = divmod(number, len(_SUFFIX))
-                suffix += _SUFFIX[place]
-            name = stem[:58] + suffix
+            name = stem[:58] + "".join(secrets.choice(_SUFFIX) for _ in range(5))
             if not self.store.get(kind.resource, namespace, name):
                 return name
 
@@ -224,17 +218,14 @@ class Api:
         meta = obj["metadata"]
         if namespace is not None:
             self._check_namespace(kind, namespace, meta.get("name", ""))
-        for key in ("deletionTimestamp", "deletionGracePeriodSeconds", "selfLink", "resourceVersion"):
+        for key in ("deletionTimestamp", "deletionGracePeriodSeconds", "selfLink", "resourceVersion", "generation"):
             meta.pop(key, None)
         meta["uid"] = str(uuid.uuid4())
         meta["creationTimestamp"] = timestamp()
-        meta.pop("generation", None)
         if kind.counts_generations:
             meta["generation"] = 1
         if kind.has_status:
             obj.pop("status", None)
-        defaults.fill_defaults(kind, obj, None)
-        validation.check_create(kind, obj)
         self._run_admission(kind, obj, None)
         return obj
 
@@ -248,10 +239,12 @@ class Api:
             raise forbidden(kind.plural, kind.group, name, refusal_reason, [cause])
 
     def _run_admission(self, kind: Kind, obj: MutableObject, old: MutableObject | None) -> None:
-        """Run admission: default StorageClass, finalizers and size of volumes, the pod's ServiceAccount, priority and
-        security, limits and quotas, webhooks. Also allocate a Service's addresses."""
+        """Set defaults, validate, and run admission: default StorageClass, finalizers and size of volumes, the pod's
+        ServiceAccount, priority and security, limits and quotas, webhooks. Also allocate a Service's addresses."""
+        defaults.fill_defaults(kind, obj, old)
+        validation.check_object(kind, obj, old)
         if kind.resource == "services":
-            defaults.allocate_addresses(kind, obj, old, self.store.collection("services").all(None))
+            defaults.allocate_addresses(obj, old, self.store.collection("services").all(None))
         elif kind.resource == "persistentvolumeclaims" and old is None and "storageClassName" not in obj["spec"]:
             classes = map(KubeObject, self.store.collection("storageclasses.storage.k8s.io").all(None))
             if default_classes := [c for c in classes if c.annotations.get(defaults.DEFAULT_CLASS) == "true"]:
@@ -274,10 +267,10 @@ class Api:
             pod_security.check_pod(self.store, obj)
         if old is None:
             volume_claims.protect(kind, obj)
+            for plugin in self.plugins:
+                plugin(kind, obj)
         else:
             volume_claims.check_size(self.store, kind, obj, old)
-        for plugin in self.plugins if old is None else ():
-            plugin(kind, obj)
         admission_webhooks.call_webhooks(self.store, kind, obj, "CREATE" if old is None else "UPDATE")
         if old is None:
             quota.check_quotas(self.store, kind, obj)
@@ -291,9 +284,7 @@ class Api:
         if new.get("resourceVersion") and new["resourceVersion"] != old["resourceVersion"]:
             raise conflict(kind.plural, kind.group, name)
         if new.get("uid") and new["uid"] != old["uid"]:
-            storage_path = (
-                f"/{kind.group or ''}{'/' if kind.group else ''}{kind.plural}/{old.get('namespace', '')}/{name}"
-            )
+            storage_path = f"{kind.group and '/' + kind.group}/{kind.plural}/{old.get('namespace', '')}/{name}"
             storage_error = (
                 f"StorageError: invalid object, Code: 4, Key: /registry{storage_path}, ResourceVersion: 0, AdditionalErrorMsg: "
                 f"Precondition failed: UID in precondition: {new['uid']}, UID in object meta: {old['uid']}"
@@ -301,31 +292,19 @@ class Api:
             raise conflict(kind.plural, kind.group, name, storage_error)
         obj = _keep_fixed_fields(kind, live, obj, write.subresource)
         new = obj["metadata"]
-        for key in (
-            "uid",
-            "creationTimestamp",
-            "deletionTimestamp",
-            "deletionGracePeriodSeconds",
-            "generation",
-            "generateName",
-        ):
-            new.pop(key, None)
-            if key in old:
-                new[key] = old[key]
+        _copy_members(old, new, _FIXED)
         new["resourceVersion"] = old["resourceVersion"]
         if write.subresource == "status":
             validation.check_status(kind, live, obj)
         if not write.subresource:
-            defaults.fill_defaults(kind, obj, live)
-            validation.check_update(kind, live, obj)
             self._run_admission(kind, obj, live)
         if old.get("deletionTimestamp"):
             added = set(new.get("finalizers") or ()) - set(old.get("finalizers") or ())
             if added:
                 finalizer_list = ", ".join(f'"{finalizer}"' for finalizer in sorted(added))
-                text = f"Forbidden: no new finalizers can be added if the object is being deleted, found new finalizers []string{{{finalizer_list}}}"
+                text = f"no new finalizers can be added if the object is being deleted, found new finalizers []string{{{finalizer_list}}}"
                 # twice, like the real server, which validates both the metadata and the kind
-                causes = [Cause("FieldValueForbidden", text, "metadata.finalizers")] * (1 if kind.custom else 2)
+                causes = [not_allowed("metadata.finalizers", text)] * (1 if kind.custom else 2)
                 raise invalid(kind.kind, kind.group, name, causes)
         if kind.counts_generations and _desired_state(kind, live) != _desired_state(kind, obj):
             new["generation"] = old.get("generation", 0) + 1
@@ -355,6 +334,20 @@ class Api:
         return stored
 
 
+def _refuse_other_name(obj: MutableObject, name: str) -> ApiRefusal:
+    return bad_request(
+        f"the name of the object ({obj['metadata']['name']}) does not match the name on the URL ({name})"
+    )
+
+
+def _copy_members(source: MutableObject, target: MutableObject, keys: tuple[str, ...]) -> None:
+    """Members that the source lacks are removed from the target."""
+    for key in keys:
+        target.pop(key, None)
+        if key in source:
+            target[key] = source[key]
+
+
 def _unowned_members(kind: Kind, subresource: str, obj: MutableObject) -> tuple[str, ...]:
     """The top-level members that this write cannot own."""
     if subresource == "status":
@@ -364,15 +357,10 @@ def _unowned_members(kind: Kind, subresource: str, obj: MutableObject) -> tuple[
 
 def _desired_state(kind: Kind, obj: MutableObject) -> object:
     """The part of an object whose changes increase the generation."""
-    if kind.custom:
-        return {
-            k: v
-            for k, v in obj.items()
-            if k not in {"metadata", "apiVersion", "kind", *(_STATUS if kind.has_status else ())}
-        }
-    if "spec" in obj:
+    if "spec" in obj and not kind.custom:
         return obj["spec"]
-    return {k: v for k, v in obj.items() if k not in {"metadata", "apiVersion", "kind", "status"}}
+    status = _STATUS if kind.has_status or not kind.custom else ()
+    return {key: value for key, value in obj.items() if key not in {"metadata", "apiVersion", "kind", *status}}
 
 
 def _keep_fixed_fields(kind: Kind, live: MutableObject, obj: MutableObject, subresource: str) -> MutableObject:
@@ -381,15 +369,8 @@ def _keep_fixed_fields(kind: Kind, live: MutableObject, obj: MutableObject, subr
         result = {**copy_tree(live), "status": KubeObject(obj).status.json}
         if not obj.get("status"):
             result.pop("status", None)
-        meta = result["metadata"]
-        if not kind.custom:
-            for key in ("labels", "annotations", "finalizers"):
-                meta.pop(key, None)
-                if key in obj["metadata"]:
-                    meta[key] = obj["metadata"][key]
-        meta.pop("managedFields", None)
-        if "managedFields" in obj["metadata"]:
-            meta["managedFields"] = obj["metadata"]["managedFields"]
+        writable = () if kind.custom else ("labels", "annotations", "finalizers")
+        _copy_members(obj["metadata"], result["metadata"], (*writable, "managedFields"))
         return result
     if kind.has_status:
         obj = {k: v for k, v in obj.items() if k != "status"}
@@ -398,6 +379,3 @@ def _keep_fixed_fields(kind: Kind, live: MutableObject, obj: MutableObject, subr
     if kind.resource == "namespaces" and subresource != "finalize":
         obj["spec"] = {**KubeObject(obj).spec, "finalizers": KubeObject(live).spec.get("finalizers", [])}
     return obj
-
-
-__all__ = ["Api", "ApiRefusal", "Write"]

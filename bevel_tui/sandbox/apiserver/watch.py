@@ -6,16 +6,15 @@ import asyncio
 import itertools
 import random
 from collections.abc import Callable, Iterator, Mapping
-from typing import TYPE_CHECKING
+from contextlib import suppress
+
+from aiohttp import web
 
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, bad_request, expired, invalid
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request, expired, invalid, not_allowed
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.selectors import Predicate
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent, dumps
-
-if TYPE_CHECKING:
-    from aiohttp import web
 
 #: converts a stored object to the requested version and format (whole, table or metadata); the second argument is
 #: true for the first object
@@ -38,11 +37,9 @@ def parse_version(text: str, *, watching: bool = False) -> int:
     """Parse a resourceVersion parameter. Raises Refusal: 400, or 500 for watches (as the real server)."""
     if not text.isascii() or not text.isdigit():
         parse_error = f'resourceVersion: Invalid value: "{text}": strconv.ParseUint: parsing "{text}": invalid syntax'
-        raise (
-            ApiRefusal(500, parse_error, reason="")
-            if watching
-            else bad_request(f"invalid resource version: {parse_error}")
-        )
+        if watching:
+            raise ApiRefusal(500, parse_error, reason="")
+        raise bad_request(f"invalid resource version: {parse_error}")
     return int(text)
 
 
@@ -87,9 +84,8 @@ class Stream:
         self._bookmarks = query.get("allowWatchBookmarks") in {"true", "1"}
         streaming = query.get("sendInitialEvents") in {"true", "1"}
         if streaming and query.get("resourceVersionMatch") != "NotOlderThan":
-            text = "Forbidden: sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"
-            causes = [Cause("FieldValueForbidden", text, "resourceVersionMatch")]
-            raise invalid("ListOptions", "meta.k8s.io", "", causes)
+            text = "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"
+            raise invalid("ListOptions", "meta.k8s.io", "", [not_allowed("resourceVersionMatch", text)])
         seconds = float(query.get("timeoutSeconds") or 0)
         self._timeout = seconds if seconds > 0 else random.uniform(1800, 3600)  # noqa: S311 - as API servers do
         version = query.get("resourceVersion") or ""
@@ -120,39 +116,40 @@ class Stream:
         events = [event for event in missed if namespace in (None, event.obj["metadata"].get("namespace"))]
         return (line for event in events for line in self._encode_event(event))
 
-    async def write_to(self, response: web.StreamResponse) -> None:
+    async def send(self, request: web.BaseRequest, response: web.StreamResponse) -> None:
         """Send lines until the timeout, or until the client or the server closes the watch."""
+        try:
+            response.enable_chunked_encoding()
+            await response.prepare(request)
+            await self._write_lines(response)
+            await response.write_eof()
+        except ConnectionError:
+            pass  # the client went, as watchers do
+        finally:
+            self._store.unwatch(self._kind.resource, self._watcher)
+
+    async def _write_lines(self, response: web.StreamResponse) -> None:
         loop = asyncio.get_running_loop()
         end = loop.time() + self._timeout
         mark = loop.time() + self._interval
-        try:
-            for lines in iter(lambda: list(itertools.islice(self._initial, 64)), []):
+        for lines in iter(lambda: list(itertools.islice(self._initial, 64)), []):
+            await response.write(b"".join(lines))
+        while True:
+            if lines := [line for event in self._watcher.take() for line in self._encode_event(event)]:
                 await response.write(b"".join(lines))
-            while True:
-                events = self._watcher.take()
-                lines = [line for event in events for line in self._encode_event(event)]
-                if lines:
-                    await response.write(b"".join(lines))
-                    continue
-                current_time = loop.time()
-                if self._watcher.closed:
+                continue
+            current_time = loop.time()
+            if self._watcher.closed:
+                return
+            if current_time >= mark or current_time >= end:
+                mark = current_time + self._interval
+                if self._bookmarks:
+                    await response.write(self._encode_bookmark({}))
+                if current_time >= end:
                     return
-                if current_time >= mark or current_time >= end:
-                    mark = current_time + self._interval
-                    if self._bookmarks:
-                        await response.write(self._encode_bookmark({}))
-                    if current_time >= end:
-                        return
-                try:
-                    async with asyncio.timeout(min(mark, end) - current_time):
-                        await self._watcher.ready()
-                except TimeoutError:
-                    pass
-        finally:
-            self.close()
-
-    def close(self) -> None:
-        self._store.unwatch(self._kind.resource, self._watcher)
+            with suppress(TimeoutError):
+                async with asyncio.timeout(min(mark, end) - current_time):
+                    await self._watcher.ready()
 
     def _encode_event(self, event: StoreEvent) -> list[bytes]:
         visible_change = transition(event, self._matches)

@@ -4,28 +4,28 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from email.utils import formatdate
-from typing import TYPE_CHECKING
+from functools import partial
 
-from bevel_tui.records.objects import KubeObject, MutableObject
+from aiohttp import web
+
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.apiserver.admission.defaults import DEFAULT_CLASS
+from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from bevel_tui.sandbox.apiserver.state import Fault
 from bevel_tui.sandbox.clock import timestamp
-from bevel_tui.sandbox.faults.namespace_faults import Heal
-
-if TYPE_CHECKING:
-    from aiohttp import web
-
-    from bevel_tui.sandbox.apiserver import SimulatedCluster
-    from bevel_tui.sandbox.apiserver.state import Fault
-    from bevel_tui.sandbox.workloads.shared_state import Site
+from bevel_tui.sandbox.faults.namespace_faults import Heal, build_idle_spec, heal_with
+from bevel_tui.sandbox.workloads.shared_state import Site
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
 async def node_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Set the node condition that the node lifecycle controller writes if a kubelet does not report."""
-    return await _set_node_condition(
-        site, "Ready", "Unknown", "NodeStatusUnknown", "Kubelet stopped posting node status."
-    )
+    message = "Kubelet stopped posting node status."
+    return await _set_node_condition(site, "Ready", "Unknown", "NodeStatusUnknown", message)
 
 
 async def node_pressure(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
@@ -42,33 +42,23 @@ async def node_network(site: Site, server: SimulatedCluster | None, target: str)
 
 async def _set_node_condition(site: Site, kind: str, state: str, reason: str, message: str) -> Heal:
     node = site.view.all("Node")[0]
-    name = node["metadata"]["name"]
     old_conditions = [condition.json for condition in KubeObject(node).conditions]
     entry = {"type": kind, "status": state, "reason": reason, "message": message, "lastTransitionTime": timestamp()}
     new_conditions = [*(c for c in old_conditions if c["type"] != kind), entry]
-    await site.cluster_writer.patch(
-        "Node", None, name, {"status": {"conditions": new_conditions}}, subresource="status"
-    )
-
-    async def heal() -> None:
-        await site.cluster_writer.patch(
-            "Node", None, name, {"status": {"conditions": old_conditions}}, subresource="status"
-        )
-
-    return heal
+    await site.cluster_writer.update_status(node, conditions=new_conditions)
+    return partial(site.cluster_writer.update_status, node, conditions=old_conditions)
 
 
 async def cordoned(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Cordon every node (kubectl cordon)."""
-    names = [node["metadata"]["name"] for node in site.view.all("Node")]
-    for name in names:
-        await site.cluster_writer.patch("Node", None, name, {"spec": {"unschedulable": True}})
+    nodes = site.view.all("Node")
+    await _update_each(site, nodes, spec={"unschedulable": True})
+    return partial(_update_each, site, nodes, spec={"unschedulable": None})
 
-    async def heal() -> None:
-        for name in names:
-            await site.cluster_writer.patch("Node", None, name, {"spec": {"unschedulable": None}})
 
-    return heal
+async def _update_each(site: Site, objects: Sequence[Object], **parts: object) -> None:
+    for obj in objects:
+        await site.cluster_writer.update(obj, **parts)
 
 
 async def webhook_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
@@ -76,7 +66,6 @@ async def webhook_down(site: Site, server: SimulatedCluster | None, target: str)
 
     [kubernetes: apiserver admission/plugin/webhook/validating/dispatcher.go, NewCallWebhookError]
     """
-    kind = "ValidatingWebhookConfiguration"
     service = {"namespace": "policies", "name": "policy"}
     hook = {
         "name": "check.example.test",
@@ -86,95 +75,56 @@ async def webhook_down(site: Site, server: SimulatedCluster | None, target: str)
         "clientConfig": {"service": service},
         "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}],
     }
-    configuration: MutableObject = {
-        "apiVersion": "admissionregistration.k8s.io/v1",
-        "kind": kind,
-        "metadata": {"name": "policy"},
-    }
-    await site.client.create({**configuration, "webhooks": [hook]})
-
-    async def heal() -> None:
-        await site.client.delete(ObjectRef(configuration["apiVersion"], kind, "policy"))
-
-    return heal
+    configuration = build_object("ValidatingWebhookConfiguration", None, "policy", webhooks=[hook])
+    await site.client.create(configuration)
+    return partial(site.client.delete, KubeObject(configuration).ref)
 
 
 async def no_storage_class(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Remove the default mark from every StorageClass."""
-    key = "storageclass.kubernetes.io/is-default-class"
-    names = [c.name for c in site.view.read_all("StorageClass") if c.annotations.get(key) == "true"]
-
-    async def mark(value: str) -> None:
-        for name in names:
-            await site.cluster_writer.patch("StorageClass", None, name, {"metadata": {"annotations": {key: value}}})
-
-    await mark("false")
-
-    async def heal() -> None:
-        await mark("true")
-
-    return heal
+    defaults = [c for c in site.view.read_all("StorageClass") if c.annotations.get(DEFAULT_CLASS) == "true"]
+    await _update_each(site, defaults, metadata={"annotations": {DEFAULT_CLASS: "false"}})
+    return partial(_update_each, site, defaults, metadata={"annotations": {DEFAULT_CLASS: "true"}})
 
 
 async def cluster_dns(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Scale CoreDNS to zero."""
     labels = {"k8s-app": "kube-dns"}
-    pod = {"containers": [{"name": "coredns", "image": "registry.k8s.io/coredns/coredns:v1.12.1"}]}
-    deployment = {
-        "apiVersion": "apps/v1",
-        "kind": "Deployment",
-        "metadata": {"name": "coredns", "namespace": "kube-system", "labels": labels},
-        "spec": {
-            "replicas": 0,
-            "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": pod},
-        },
-    }
+    spec = build_idle_spec(labels, "coredns", "registry.k8s.io/coredns/coredns:v1.12.1")
+    deployment = build_object("Deployment", "kube-system", "coredns", {"labels": labels}, spec=spec)
     await site.client.create(deployment)
-
-    async def heal() -> None:
-        await site.cluster_writer.patch("Deployment", "kube-system", "coredns", {"spec": {"replicas": 1}})
-
-    return heal
+    return partial(site.cluster_writer.update, deployment, spec={"replicas": 1})
 
 
 async def crd_clash(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a CRD whose names are already in use [kubernetes: apiextensions-apiserver naming_controller.go]."""
     message = '"meshes" is already in use'
     entry = {"type": "NamesAccepted", "status": "False", "reason": "PluralConflict", "message": message}
-    return await _create_definition(site, {**entry, "lastTransitionTime": timestamp()})
+    ref = await _create_definition(site)
+    status = {"conditions": [{**entry, "lastTransitionTime": timestamp()}]}
+    await site.client.patch(ref, {"status": status}, subresource="status")
+    return partial(site.client.delete, ref)
 
 
 async def conversion_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a CRD whose conversion webhook has no endpoints."""
     service = {"namespace": "emissary-system", "name": "emissary-apiext", "path": "/webhooks/crd-convert"}
     webhook = {"clientConfig": {"service": service}, "conversionReviewVersions": ["v1"]}
-    return await _create_definition(site, None, {"strategy": "Webhook", "webhook": webhook})
+    ref = await _create_definition(site, conversion={"strategy": "Webhook", "webhook": webhook})
+    return partial(site.client.delete, ref)
 
 
-async def _create_definition(
-    site: Site, entry: dict[str, object] | None, conversion: dict[str, object] | None = None
-) -> Heal:
-    name = "meshes.example.test"
+async def _create_definition(site: Site, **fields: object) -> ObjectRef:
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     spec = {
         "group": "example.test",
         "scope": "Namespaced",
         "names": {"plural": "meshes", "singular": "mesh", "kind": "Mesh", "listKind": "MeshList"},
         "versions": [{"name": "v1", "served": True, "storage": True, "schema": schema}],
-        **({"conversion": conversion} if conversion else {}),
     }
-    version, kind = "apiextensions.k8s.io/v1", "CustomResourceDefinition"
-    await site.client.create({"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec})
-    if entry is not None:
-        await site.client.patch(
-            ObjectRef(version, kind, name), {"status": {"conditions": [entry]}}, subresource="status"
-        )
-
-    async def heal() -> None:
-        await site.client.delete(ObjectRef(version, kind, name))
-
-    return heal
+    definition = build_object("CustomResourceDefinition", None, "meshes.example.test", spec={**spec, **fields})
+    await site.client.create(definition)
+    return KubeObject(definition).ref
 
 
 async def api_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
@@ -190,7 +140,6 @@ async def api_down(site: Site, server: SimulatedCluster | None, target: str) -> 
 
 async def expired(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Answer users with 401, as for an expired token."""
-    from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
     def refuse(request: web.BaseRequest) -> None:
         raise ApiRefusal(401, "Unauthorized", reason="Unauthorized")
@@ -200,7 +149,6 @@ async def expired(site: Site, server: SimulatedCluster | None, target: str) -> H
 
 async def denied(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Answer all requests of users with 403, as for a user without permissions."""
-    from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
     def refuse(request: web.BaseRequest) -> None:
         raise ApiRefusal(403, f'User "admin" cannot get path "{request.path}"', reason="Forbidden")
@@ -210,7 +158,6 @@ async def denied(site: Site, server: SimulatedCluster | None, target: str) -> He
 
 async def rights(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Refuse users the permission to list Services."""
-    from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
     message = 'services is forbidden: User "admin" cannot list resource "services" in API group "" at the cluster scope'
 
@@ -235,8 +182,6 @@ async def clock(site: Site, server: SimulatedCluster | None, target: str) -> Hea
     """Set the cluster's clock ten minutes ahead, as shown by its Date header."""
 
     def ahead(request: web.BaseRequest) -> web.Response | None:
-        from aiohttp import web
-
         if request.path != "/version":
             return None
         date = formatdate(time.time() + 600.0, usegmt=True)
@@ -255,11 +200,7 @@ def _intercept_requests(server: SimulatedCluster | None, answer: Fault) -> Heal:
         return answer(request) if request.headers.get("Authorization") == token else None
 
     server.faults.append(fault)
-
-    async def heal() -> None:
-        server.faults.remove(fault)
-
-    return heal
+    return heal_with(server.faults.remove, fault)
 
 
 SCRIPTS: dict[str, Callable[[Site, SimulatedCluster | None, str], Awaitable[Heal]]] = {

@@ -5,29 +5,22 @@ from __future__ import annotations
 import fnmatch
 from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING
 
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
-from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal
+from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal, heal_in_turn, heal_with
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.workloads.fault import Fault
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.apiserver import SimulatedCluster
-    from bevel_tui.sandbox.workloads.shared_state import World
+from bevel_tui.sandbox.workloads.shared_state import World
 
 
 def parse_fault(text: str) -> tuple[Fault, str]:
     """Parse ``NAME[:TARGET]``. Raises BevelError(usage) for an unknown name."""
     name, _, target = text.partition(":")
     if name not in BY_NAME:
-        raise BevelError(
-            Code.USAGE,
-            f"There is no fault {name!r}.",
-            remedy="`bevel-tui sandbox faults` lists them.",
-        )
+        raise BevelError(Code.USAGE, f"There is no fault {name!r}.", remedy="`bevel-tui sandbox faults` lists them.")
     return BY_NAME[name], target or BY_NAME[name].target
 
 
@@ -37,11 +30,7 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
     fault, target = parse_fault(text)
     if fault.trouble is not None:
         world.active_faults.strike(text, fault.trouble, target)
-
-        async def heal() -> None:
-            world.active_faults.heal(text)
-
-        return heal
+        return heal_with(world.active_faults.heal, text)
     if fault.script in {"partition", "one_way"} and fnmatch.filter(world.sites, target):
         clients = {name: site.client for name, site in world.sites.items()}
         switch = partial(set_firewall, clients, target, is_one_way=fault.script == "one_way")
@@ -58,9 +47,4 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
     if not healers:
         message = f"There is no cluster {cluster!r} for fault {fault.name}."
         raise BevelError(Code.USAGE, message, remedy=f"Use one of these: {', '.join(world.sites)}.")
-
-    async def heal_all() -> None:
-        for healer in healers:
-            await healer()
-
-    return heal_all
+    return heal_in_turn(healers)

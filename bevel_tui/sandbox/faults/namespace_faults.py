@@ -7,69 +7,82 @@ import fnmatch
 import gzip
 import json
 import time
-from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from functools import partial
+from typing import TypeVar
 
-from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Pod
-from bevel_tui.records.steps import ObjectRef
+from aiohttp import web
 
-if TYPE_CHECKING:
-    from aiohttp import web
-
-    from bevel_tui.sandbox.apiserver import SimulatedCluster
-    from bevel_tui.sandbox.apiserver.kinds import Kind
-    from bevel_tui.sandbox.workloads.shared_state import Site
+from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Object, Pod
+from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, forbidden
+from bevel_tui.sandbox.apiserver.kinds import Kind
+from bevel_tui.sandbox.ledger_certificates import self_signed
+from bevel_tui.sandbox.workloads.shared_state import Site
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 #: removes a fault
-Heal = Callable[[], Awaitable[None]]
+Heal = Callable[[], Awaitable[object]]
+Value = TypeVar("Value")
+#: of the objects that faults create
+_NAME = "fault"
+_HELM_LABELS = {"labels": {"app.kubernetes.io/managed-by": "Helm"}}
 _OWN = {"default", "kube-system", "kube-public", "kube-node-lease", "bevel-tui"}
 #: the finalizer of a controller that no longer exists
 FINALIZER = "example.com/cleanup"
 
 
-def _act_on_each(site: Site, target: str, kind: str, act: Callable[[MutableObject], Awaitable[object]]) -> Heal:
-    """Call `act` once for every object of a kind in the matching namespaces, including objects that are created
-    later."""
-    on = True
-
-    def seen(change: str, _kind: str, obj: MutableObject) -> None:
-        meta = obj["metadata"]
-        place = str(meta.get("namespace") or meta["name"])
-        if on and change == "ADDED" and place not in _OWN and fnmatch.fnmatch(place, target):
-            site.background_tasks.start(act(obj))  # type: ignore[arg-type]
-
-    site.view.listen([kind], seen)
-    for obj in site.view.all(kind):
-        seen("ADDED", kind, obj)
+def heal_with(undo: Callable[[Value], object], value: Value) -> Heal:
+    """Remove a fault with a synchronous call."""
 
     async def heal() -> None:
-        nonlocal on
-        on = False
+        undo(value)
 
     return heal
+
+
+def heal_in_turn(healers: list[Heal]) -> Heal:
+    """Remove a fault with each function that the list has by then."""
+
+    async def heal() -> None:
+        for healer in healers:
+            await healer()
+
+    return heal
+
+
+def _act_on_each(
+    site: Site, target: str, kind: str, act: Callable[[KubeObject, list[Heal]], Coroutine[object, object, None]]
+) -> Heal:
+    """Call `act` once for every object of a kind in the matching namespaces, including objects that are created
+    later. `act` appends the functions that undo its changes to the list."""
+    active_kinds = {kind}
+    healers = [heal_with(active_kinds.discard, kind)]
+
+    def handle_change(change: str, _kind: str, obj: MutableObject) -> None:
+        place = str(obj["metadata"].get("namespace") or obj["metadata"]["name"])
+        if active_kinds and change == "ADDED" and place not in _OWN and fnmatch.fnmatch(place, target):
+            site.background_tasks.start(act(KubeObject(obj), healers))
+
+    site.view.listen([kind], handle_change)
+    return heal_in_turn(healers)
 
 
 def _create_in_namespaces(site: Site, target: str, make: Callable[[str], list[MutableObject]]) -> Heal:
     """Create objects in every matching namespace. They are deleted when the fault is removed."""
-    created_objects: list[MutableObject] = []
 
-    async def fill(space: MutableObject) -> None:
-        for obj in make(space["metadata"]["name"]):
-            created_objects.append(obj)
+    async def fill(namespace: KubeObject, healers: list[Heal]) -> None:
+        for obj in make(namespace.name):
+            healers.append(partial(site.client.delete, KubeObject(obj).ref))
             await site.client.create(obj)
 
-    stop = _act_on_each(site, target, "Namespace", fill)
-
-    async def heal() -> None:
-        await stop()
-        for obj in created_objects:
-            await site.client.delete(KubeObject(obj).ref)
-
-    return heal
+    return _act_on_each(site, target, "Namespace", fill)
 
 
-def _build_object(version: str, kind: str, namespace: str, name: str = "fault", **fields: object) -> MutableObject:
-    return {"apiVersion": version, "kind": kind, "metadata": {"name": name, "namespace": namespace}, **fields}
+def _create_one(site: Site, target: str, kind: str, spec: Object, metadata: Object | None = None) -> Heal:
+    return _create_in_namespaces(
+        site, target, lambda namespace: [build_object(kind, namespace, _NAME, metadata, spec=spec)]
+    )
 
 
 # ---------------------------------------------------------------- admission
@@ -77,43 +90,29 @@ def _build_object(version: str, kind: str, namespace: str, name: str = "fault", 
 
 async def quota(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a ResourceQuota that allows no pods."""
-    return _create_in_namespaces(
-        site, target, lambda namespace: [_build_object("v1", "ResourceQuota", namespace, spec={"hard": {"pods": "0"}})]
-    )
+    return _create_one(site, target, "ResourceQuota", {"hard": {"pods": "0"}})
 
 
 async def limit_range(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a LimitRange whose minimum exceeds the requests of pods. It applies to pods, because containers without
     requests would get a minimum for containers as their default."""
-    limits = [{"type": "Pod", "min": {"memory": "64Gi"}}]
-    return _create_in_namespaces(
-        site, target, lambda namespace: [_build_object("v1", "LimitRange", namespace, spec={"limits": limits})]
-    )
+    return _create_one(site, target, "LimitRange", {"limits": [{"type": "Pod", "min": {"memory": "64Gi"}}]})
 
 
 async def pod_security(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Enforce the level restricted, which Bevel's pods violate."""
     key = "pod-security.kubernetes.io/enforce"
-    spaces: list[str] = []
 
-    async def label(space: MutableObject) -> None:
-        spaces.append(space["metadata"]["name"])
-        await site.cluster_writer.patch("Namespace", None, spaces[-1], {"metadata": {"labels": {key: "restricted"}}})
+    async def label(namespace: KubeObject, healers: list[Heal]) -> None:
+        healers.append(partial(site.cluster_writer.update, namespace, metadata={"labels": {key: None}}))
+        await site.cluster_writer.update(namespace, metadata={"labels": {key: "restricted"}})
 
-    stop = _act_on_each(site, target, "Namespace", label)
-
-    async def heal() -> None:
-        await stop()
-        for name in spaces:
-            await site.cluster_writer.patch("Namespace", None, name, {"metadata": {"labels": {key: None}}})
-
-    return heal
+    return _act_on_each(site, target, "Namespace", label)
 
 
 async def security_constraint(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Enforce OpenShift's default constraint: a pod may run as any user only if a binding allows its ServiceAccount
     the constraint anyuid [openshift: apiserver-library-go, securitycontextconstraints/sccadmission]."""
-    from bevel_tui.sandbox.apiserver.errors import forbidden
 
     if server is None:
         raise ValueError("only simulated API servers refuse what real ones would allow")
@@ -134,11 +133,7 @@ async def security_constraint(site: Site, server: SimulatedCluster | None, targe
             raise forbidden("pods", "", obj["metadata"].get("name", ""), message)
 
     server.api.plugins.append(plugin)
-
-    async def heal() -> None:
-        server.api.plugins.remove(plugin)
-
-    return heal
+    return heal_with(server.api.plugins.remove, plugin)
 
 
 async def webhook_denies(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
@@ -156,7 +151,6 @@ async def create_refused(site: Site, server: SimulatedCluster | None, target: st
 
 def _refuse_pods(server: SimulatedCluster | None, target: str, code: int, reason: str, message: str) -> Heal:
     """Refuse all new pods in the matching namespaces."""
-    from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 
     if server is None:
         raise ValueError("only simulated API servers refuse what real ones would allow")
@@ -165,14 +159,10 @@ def _refuse_pods(server: SimulatedCluster | None, target: str, code: int, reason
         parts = request.path.split("/")
         wants_pod = request.method == "POST" and parts[:4] == ["", "api", "v1", "namespaces"] and parts[5:] == ["pods"]
         if wants_pod and fnmatch.fnmatch(parts[4], target):
-            raise ApiRefusal(code, message.replace("{name}", "node-0"), reason=reason)
+            raise ApiRefusal(code, message, reason=reason)
 
     server.faults.append(fault)
-
-    async def heal() -> None:
-        server.faults.remove(fault)
-
-    return heal
+    return heal_with(server.faults.remove, fault)
 
 
 # ---------------------------------------------------------------- remains and manual changes
@@ -181,12 +171,9 @@ def _refuse_pods(server: SimulatedCluster | None, target: str, code: int, reason
 async def namespace_stuck(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Delete the namespace while an object in it has the finalizer of a controller that no longer exists."""
 
-    async def fill(space: MutableObject) -> None:
-        namespace = space["metadata"]["name"]
-        config_map = _build_object("v1", "ConfigMap", namespace)
-        config_map["metadata"]["finalizers"] = [FINALIZER]
-        await site.client.create(config_map)
-        await site.client.delete(ObjectRef("v1", "Namespace", namespace))
+    async def fill(namespace: KubeObject, _healers: list[Heal]) -> None:
+        await site.client.create(build_object("ConfigMap", namespace.name, _NAME, {"finalizers": [FINALIZER]}))
+        await site.client.delete(namespace.ref)
 
     return _act_on_each(site, target, "Namespace", fill)
 
@@ -194,72 +181,42 @@ async def namespace_stuck(site: Site, server: SimulatedCluster | None, target: s
 async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Set the state that the persistent volume controller writes after the volume of a claim was deleted."""
 
-    async def lose(claim: MutableObject) -> None:
-        meta = claim["metadata"]
+    async def lose(claim: KubeObject, _healers: list[Heal]) -> None:
         await site.view.until(
-            ["PersistentVolumeClaim"],
-            lambda: site.view.read(claim["kind"], meta["namespace"], meta["name"]).phase == "Bound",
+            [claim.kind], lambda: site.view.read(claim.kind, claim.namespace, claim.name).phase == "Bound"
         )
-        await site.cluster_writer.patch(
-            "PersistentVolumeClaim",
-            meta["namespace"],
-            meta["name"],
-            {"status": {"phase": "Lost"}},
-            subresource="status",
-        )
+        await site.cluster_writer.update_status(claim, phase="Lost")
 
     return _act_on_each(site, target, "PersistentVolumeClaim", lose)
 
 
 async def service_selector(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Change the selector of a Service."""
-    old_selectors: list[tuple[str, str, dict[str, str]]] = []
 
-    async def turn(service: MutableObject) -> None:
-        meta = service["metadata"]
-        selector = KubeService(service).selector
-        old_selectors.append((meta["namespace"], meta["name"], dict(selector)))
-        mistyped = {**dict.fromkeys(selector), "mistyped": "yes"}
-        await site.cluster_writer.patch("Service", meta["namespace"], meta["name"], {"spec": {"selector": mistyped}})
+    async def mistype(service: KubeObject, healers: list[Heal]) -> None:
+        selector, update = KubeService(service).selector, site.cluster_writer.update
+        healers.append(partial(update, service, spec={"selector": {**selector, "mistyped": None}}))
+        await update(service, spec={"selector": {**dict.fromkeys(selector), "mistyped": "yes"}})
 
-    stop = _act_on_each(site, target, "Service", turn)
-
-    async def heal() -> None:
-        await stop()
-        for namespace, name, selector in old_selectors:
-            await site.cluster_writer.patch(
-                "Service", namespace, name, {"spec": {"selector": {**selector, "mistyped": None}}}
-            )
-
-    return heal
+    return _act_on_each(site, target, "Service", mistype)
 
 
 async def job_suspended(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a suspended Job."""
     pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "registry.example.com/job:1"}]}
-    spec = {"suspend": True, "template": {"spec": pod}}
-    return _create_in_namespaces(
-        site, target, lambda namespace: [_with_helm_labels(_build_object("batch/v1", "Job", namespace, spec=spec))]
-    )
+    return _create_one(site, target, "Job", {"suspend": True, "template": {"spec": pod}}, _HELM_LABELS)
 
 
 async def scaled_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a Deployment of a release with zero replicas."""
-    labels = {"app": "scaled"}
-    pod = {"containers": [{"name": "main", "image": "registry.example.com/node:1"}]}
-    template = {"metadata": {"labels": labels}, "spec": pod}
-    spec = {"replicas": 0, "selector": {"matchLabels": labels}, "template": template}
-    return _create_in_namespaces(
-        site,
-        target,
-        lambda namespace: [_with_helm_labels(_build_object("apps/v1", "Deployment", namespace, spec=spec))],
-    )
+    spec = build_idle_spec({"app": "scaled"}, "main", "registry.example.com/node:1")
+    return _create_one(site, target, "Deployment", spec, _HELM_LABELS)
 
 
-def _with_helm_labels(obj: MutableObject) -> MutableObject:
-    """The labels and annotations that Helm sets on its objects."""
-    obj["metadata"]["labels"] = {"app.kubernetes.io/managed-by": "Helm"}
-    return obj
+def build_idle_spec(labels: Mapping[str, str], container: str, image: str) -> Object:
+    """The spec of a Deployment with zero replicas."""
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": container, "image": image}]}}
+    return {"replicas": 0, "selector": {"matchLabels": labels}, "template": template}
 
 
 async def ingress_class(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
@@ -278,69 +235,36 @@ def _build_ingress(namespace: str, service: str, **spec: object) -> MutableObjec
     backend = {"service": {"name": service, "port": {"number": 8545}}}
     path = {"path": "/", "pathType": "Prefix", "backend": backend}
     rule = {"host": f"node.{namespace}.example.com", "http": {"paths": [path]}}
-    return _build_object("networking.k8s.io/v1", "Ingress", namespace, spec={"rules": [rule], **spec})
+    return build_object("Ingress", namespace, _NAME, spec={"rules": [rule], **spec})
 
 
 async def certificate_expired(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a route with a certificate that expired yesterday."""
 
-    def made(where: str) -> list[MutableObject]:
-        host = f"node.{where}.example.com"
-        secret = _build_object(
-            "v1",
-            "Secret",
-            where,
-            data={"tls.crt": _expired_certificate(host), "tls.key": _encode_base64("none of your business")},
-        )
-        route = _build_ingress(where, "node", tls=[{"hosts": [host], "secretName": "fault"}])
-        return [secret, route]
+    def build_route(namespace: str) -> list[MutableObject]:
+        host = f"node.{namespace}.example.com"
+        certificate, _ = self_signed(host, [host], days=29, age=30)
+        files = {"tls.crt": certificate, "tls.key": b"none of your business"}
+        data = {name: base64.b64encode(content).decode() for name, content in files.items()}
+        route = _build_ingress(namespace, "node", tls=[{"hosts": [host], "secretName": _NAME}])
+        return [build_object("Secret", namespace, _NAME, data=data), route]
 
-    return _create_in_namespaces(site, target, made)
-
-
-def _expired_certificate(host: str) -> str:
-    from datetime import timedelta
-
-    from cryptography import x509
-    from cryptography.hazmat.primitives import hashes, serialization
-    from cryptography.hazmat.primitives.asymmetric import ec
-    from cryptography.x509.oid import NameOID
-
-    from bevel_tui.sandbox.clock import moment
-
-    key = ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, host)])
-    certificate = (
-        x509.CertificateBuilder()
-        .subject_name(name)
-        .issuer_name(name)
-        .public_key(key.public_key())
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(moment() - timedelta(days=30))
-        .not_valid_after(moment() - timedelta(days=1))
-        .add_extension(x509.SubjectAlternativeName([x509.DNSName(host)]), False)
-        .sign(key, hashes.SHA256())
-    )
-    return base64.b64encode(certificate.public_bytes(serialization.Encoding.PEM)).decode()
-
-
-def _encode_base64(text: str) -> str:
-    return base64.b64encode(text.encode()).decode()
+    return _create_in_namespaces(site, target, build_route)
 
 
 async def helm_pending(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create the release record that a Helm process leaves if it is killed, with an age of twenty minutes."""
-    return _create_in_namespaces(
-        site,
-        target,
-        lambda namespace: [_build_release(namespace, "pending-install", "Initial install underway", 1200.0)],
-    )
+    return _leave_release(site, target, "pending-install", "Initial install underway", 1200.0)
 
 
 async def helm_failed(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create the release record that Helm leaves after a failed installation."""
     message = 'Release "left" failed: Service "left" is invalid: spec.ports[0].nodePort: provided port is not in the valid range'
-    return _create_in_namespaces(site, target, lambda namespace: [_build_release(namespace, "failed", message, 60.0)])
+    return _leave_release(site, target, "failed", message, 60.0)
+
+
+def _leave_release(site: Site, target: str, status: str, description: str, age: float) -> Heal:
+    return _create_in_namespaces(site, target, lambda namespace: [_build_release(namespace, status, description, age)])
 
 
 def _build_release(namespace: str, status: str, description: str, age: float) -> MutableObject:
@@ -349,21 +273,17 @@ def _build_release(namespace: str, status: str, description: str, age: float) ->
     then = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - age))
     info = {"status": status, "description": description, "first_deployed": then, "last_deployed": then}
     chart = {"metadata": {"name": "left", "version": "1.0.0", "apiVersion": "v2"}}
-    body = {
+    body = {"name": "left", "namespace": namespace, "version": 1, "info": info, "chart": chart}
+    packed = base64.b64encode(gzip.compress(json.dumps({**body, "config": {}, "manifest": ""}).encode(), mtime=0))
+    labels = {
+        "owner": "helm",
         "name": "left",
-        "namespace": namespace,
-        "version": 1,
-        "info": info,
-        "chart": chart,
-        "config": {},
-        "manifest": "",
+        "status": status,
+        "version": "1",
+        "modifiedAt": str(int(time.time() - age)),
     }
-    packed = base64.b64encode(gzip.compress(json.dumps(body).encode(), mtime=0))
-    secret = _build_object("v1", "Secret", namespace, "sh.helm.release.v1.left.v1", type="helm.sh/release.v1")
-    secret["metadata"]["labels"] = {
-        "owner": "helm", "name": "left", "status": status, "version": "1", "modifiedAt": str(int(time.time() - age)),
-    }  # fmt: skip
-    return {**secret, "data": {"release": base64.b64encode(packed).decode()}}
+    secret = build_object("Secret", namespace, "sh.helm.release.v1.left.v1", {"labels": labels})
+    return {**secret, "type": "helm.sh/release.v1", "data": {"release": base64.b64encode(packed).decode()}}
 
 
 SPACES: dict[str, Callable[[Site, SimulatedCluster | None, str], Awaitable[Heal]]] = {

@@ -12,6 +12,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
 async def set_firewall(
@@ -30,6 +31,5 @@ async def set_firewall(
         ]
         config_map = KubeObject(await client.get(ObjectRef("v1", "ConfigMap", INSIDE, INSIDE_NAMESPACE)))
         lines = [line for line in config_map.data.get("paths", "").splitlines() if line not in rules]
-        metadata = {"name": INSIDE, "namespace": INSIDE_NAMESPACE}
         data = {"paths": "\n".join(lines + rules if is_cut else lines)}
-        await client.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}, force=True)
+        await client.apply(build_object("ConfigMap", INSIDE_NAMESPACE, INSIDE, data=data), force=True)

@@ -10,7 +10,7 @@ from bevel_tui.records.gateways.routes import Route, read_routes
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site
-from bevel_tui.sandbox.workloads.watch_cache import WatchCache
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache, build_object
 
 _KINDS = {"HTTP": "HTTPRoute", "HTTPS": "HTTPRoute", "TLS": "TLSRoute", "TCP": "TCPRoute"}
 
@@ -44,13 +44,11 @@ class GatewayController:
 async def _assign_address(site: Site, gateway: KubeObject) -> None:
     service = site.view.get("Service", gateway.namespace, gateway.name)
     if service is None:
-        metadata = {"name": gateway.name, "namespace": gateway.namespace}
         spec = {"type": "LoadBalancer", "ports": [{"port": 80}]}
-        await site.cluster_writer.create({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
+        await site.cluster_writer.create(build_object("Service", gateway.namespace, gateway.name, spec=spec))
     else:
-        await site.cluster_writer.status(
-            gateway, {"addresses": [{"value": each} for each in balancer_addresses(service)]}
-        )
+        addresses = [{"value": address} for address in balancer_addresses(service)]
+        await site.cluster_writer.status(gateway, {"addresses": addresses})
 
 
 def find_gateway(view: WatchCache, full_name: str | None) -> KubeObject:

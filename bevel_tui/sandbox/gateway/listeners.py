@@ -11,57 +11,34 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import hashlib
 import logging
 import socket
 import ssl
-from collections import OrderedDict
-from collections.abc import Awaitable, Callable, Sequence
-from functools import cache, partial
+from collections.abc import Awaitable, Callable
+from functools import cache, lru_cache, partial
 
 from aiohttp import web
 
 from bevel_tui.sandbox.gateway import routes
-from bevel_tui.sandbox.gateway.protocol_answers import (
-    Grpc,
-    SilentServer,
-    alpn,
-    http_answer,
-    is_tls,
-    peek,
-    server_name,
-    speaks_http,
-)
+from bevel_tui.sandbox.gateway.protocol_answers import Grpc, SilentServer, http_answer, is_tls, peek, server_name
 from bevel_tui.sandbox.gateway.routes import OpenPort, RouteBackend
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.server_certificates import server_context
 from bevel_tui.sandbox.workloads.connections import Accepts, is_hung
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, component_behind, of_pod
-from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
+from bevel_tui.sandbox.workloads.shared_state import BackgroundTasks, Component, Site, World
 
-_KEPT = 256
 #: seconds for which a gateway waits for an answer, whatever the speed of the sandbox [HAProxy Ingress: timeout-server]
 _BACKEND_TIMEOUT = 50.0
 
 
-class Contexts:
-    """Creates and caches server contexts by certificate, key and protocols."""
-
-    def __init__(self) -> None:
-        self._contexts: OrderedDict[str, ssl.SSLContext] = OrderedDict()
-
-    def get(self, certificate: bytes, key: bytes, protocols: Sequence[str]) -> ssl.SSLContext:
-        """The context for a certificate. Raises ssl.SSLError if certificate and key do not match."""
-        digest = hashlib.sha256(certificate + key + ",".join(protocols).encode()).hexdigest()
-        context = self._contexts.get(digest)
-        if context is None:
-            context = server_context(certificate, key)
-            context.set_alpn_protocols(list(protocols))
-            self._contexts[digest] = context
-            if len(self._contexts) > _KEPT:
-                self._contexts.popitem(last=False)
-        return context
+@lru_cache(maxsize=256)
+def _create_context(certificate: bytes, key: bytes, protocol: str = "http/1.1") -> ssl.SSLContext:
+    """Raises ssl.SSLError if certificate and key do not match."""
+    context = server_context(certificate, key)
+    context.set_alpn_protocols([protocol])
+    return context
 
 
 @cache
@@ -91,8 +68,7 @@ class Gateways:
         #: the ports that should be open, of the clusters that have not changed since they were found
         self._open_ports: dict[str, list[OpenPort]] = {}
         self._wake = asyncio.Event()
-        self._contexts = Contexts()
-        self._connections: set[asyncio.Task[None]] = set()
+        self._connections = BackgroundTasks()
         world.tcp_route = self.tcp_component
         world.http_route = self.http_component
 
@@ -116,8 +92,7 @@ class Gateways:
             for listening, task in self._open.values():
                 task.cancel()
                 listening.close()
-            for connection in list(self._connections):
-                connection.cancel()
+            await self._connections.stop()
 
     def _sync_ports(self) -> None:
         for site in self.world.sites.values():
@@ -136,9 +111,8 @@ class Gateways:
             accepting = self._accept_connections(self.world.sites[name], open_port, listening)
             self._open[name, open_port] = (listening, asyncio.create_task(accepting, name=f"door {open_port}"))
         self.world.dial.clear()
-        for (_, open_port), (listening, _) in sorted(
-            self._open.items(), key=lambda item: (item[0][1].address, item[0][1].port)
-        ):
+        for name, open_port in sorted(self._open, key=lambda key: (key[1].address, key[1].port)):
+            listening, _ = self._open[name, open_port]
             self.world.dial[f"{open_port.address}:{open_port.port}"] = f"127.0.0.1:{listening.getsockname()[1]}"
         self._changed()
 
@@ -147,9 +121,7 @@ class Gateways:
         while True:
             connection, _ = await loop.sock_accept(listening)
             connection.setblocking(False)
-            task = asyncio.create_task(self._serve_connection(site, open_port, connection))
-            self._connections.add(task)
-            task.add_done_callback(self._connections.discard)
+            self._connections.start(self._serve_connection(site, open_port, connection))
 
     async def _serve_connection(self, site: Site, open_port: OpenPort, connection: socket.socket) -> None:
         """Handle a connection: find the route and pass the connection to the component or to an HTTP handler."""
@@ -176,21 +148,15 @@ class Gateways:
         handler = partial(self._route_request, site, open_port)
         if open_port.target not in (80, 443):
             await self._forward_connection(site, routes.find_stream_target(site.view, open_port), connection)
-            return
-        if open_port.target == 80:
-            await self._serve_http(connection, handler)
-            return
-        first = await peek(connection)
-        if not is_tls(first):
+        elif open_port.target == 80:
+            await _serve_http(connection, handler)
+        elif not is_tls(first := await peek(connection)):
             connection.close()
-            return
-        name = server_name(first) or ""
-        target = routes.find_stream_target(site.view, open_port, name)
-        if target is not None:
-            await self._serve_component(connection, self._find_component(site, target))
-            return
-        pair = routes.find_served_pair(site.view, open_port, name)
-        await self._serve_http(connection, handler, self._server_context(pair, open_port))
+        elif target := routes.find_stream_target(site.view, open_port, name := server_name(first) or ""):
+            await self._forward_connection(site, target, connection)
+        else:
+            pair = routes.find_served_pair(site.view, open_port, name)
+            await _serve_http(connection, handler, _choose_context(pair, open_port))
 
     async def _route_request(self, site: Site, open_port: OpenPort, request: web.BaseRequest) -> web.StreamResponse:
         host = request.host.partition(":")[0]
@@ -200,11 +166,8 @@ class Gateways:
         try:
             component = self._find_component(site, target)
         except Unreachable:
-            return web.Response(
-                status=503,
-                text="<html><body><h1>503 Service Unavailable</h1>\nNo server is available to handle this request.\n</body></html>\n",
-                content_type="text/html",
-            )
+            page = "<html><body><h1>503 Service Unavailable</h1>\nNo server is available to handle this request.\n</body></html>\n"
+            return web.Response(status=503, text=page, content_type="text/html")
         return await self._forward_request(component, target, request)
 
     # ------------------------------------------------------------ Ambassador
@@ -220,11 +183,11 @@ class Gateways:
             return
         first = b"" if protocol == "HTTP" else await peek(connection)
         if not is_tls(first):
-            await self._serve_http(connection, partial(self._ambassador_http, site, False))
+            await _serve_http(connection, partial(self._ambassador_http, site, False))
             return
         name = server_name(first) or ""
-        context = self._server_context(routes.host_certificate(site.view, name), open_port)
-        await self._serve_http(connection, partial(self._ambassador_http, site, True), context)
+        context = _choose_context(routes.host_certificate(site.view, name), open_port)
+        await _serve_http(connection, partial(self._ambassador_http, site, True), context)
 
     async def _ambassador_http(self, site: Site, secure: bool, request: web.BaseRequest) -> web.StreamResponse:
         host = request.host.partition(":")[0]
@@ -259,57 +222,34 @@ class Gateways:
         if "upgrade" in request.headers.get("Connection", "").lower() and not target.upgrade:
             return web.Response(status=403)
         if target.tls != component.tls:
-            return web.Response(
-                status=503,
-                text="upstream connect error or disconnect/reset before headers. reset reason: connection termination",
-            )
+            text = "upstream connect error or disconnect/reset before headers. reset reason: connection termination"
+            return web.Response(status=503, text=text)
         if is_hung(self.world, component):
             await asyncio.sleep(_BACKEND_TIMEOUT)
             return web.Response(status=504, text="upstream request timeout")
         return await http_answer(self.world, component, request, target.timeout)
 
-    def _server_context(self, pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> ssl.SSLContext:
-        certificate, key = _served_pair(pair, open_port)
-        try:
-            return self._contexts.get(certificate, key, ("http/1.1",))
-        except (ssl.SSLError, ValueError):
-            return self._contexts.get(*default_pair(_DEFAULT_NAMES[open_port.kind]), ("http/1.1",))
-
     async def _serve_component(self, connection: socket.socket, component: Component) -> None:
         """Pass a whole connection to a component (passthrough, raw TCP)."""
         if is_hung(self.world, component):
-            await asyncio.get_running_loop().connect_accepted_socket(SilentServer, connection)
+            await _accept(connection, SilentServer)
             return
-        context = None
+        context, protocol = None, component.serves.protocol
         if component.serves.tls is not None:
             if component.certificate is None or component.key is None:
                 raise Unreachable("the component has no certificate")
-            context = self._contexts.get(component.certificate, component.key, alpn(component))
-        protocol = component.serves.protocol
-        if speaks_http(self.world, protocol):
-            await self._serve_http(connection, partial(http_answer, self.world, component), context)
-            return
-        if (answer := self.world.services.raw.get(protocol)) is not None:
+            context = _create_context(component.certificate, component.key, "h2" if protocol == "grpc" else "http/1.1")
+        if protocol == "http" or protocol in self.world.services.http:
+            await _serve_http(connection, partial(http_answer, self.world, component), context)
+        elif (answer := self.world.services.raw.get(protocol)) is not None:
             reader, writer = await asyncio.open_connection(sock=connection)
             try:
                 await answer(self.world, component, reader, writer)
             finally:
                 writer.transport.abort()
-            return
-        factory = partial(Grpc, self.world, component) if protocol == "grpc" else SilentServer
-        loop = asyncio.get_running_loop()
-        await loop.connect_accepted_socket(
-            factory, connection, ssl=context, ssl_handshake_timeout=10 if context else None
-        )
-
-    async def _serve_http(
-        self, connection: socket.socket, handler: Handler, context: ssl.SSLContext | None = None
-    ) -> None:
-        loop = asyncio.get_running_loop()
-        server = web.Server(handler, access_log=None)
-        with contextlib.suppress(ssl.SSLError, ConnectionError):
-            await loop.connect_accepted_socket(
-                server, connection, ssl=context, ssl_handshake_timeout=10 if context else None
+        else:
+            await _accept(
+                connection, partial(Grpc, self.world, component) if protocol == "grpc" else SilentServer, context
             )
 
     def connect_pod(self, cluster: str, namespace: str, name: str, port: int) -> socket.socket | None:
@@ -321,14 +261,7 @@ class Gateways:
             return None
         near_end, far_end = socket.socketpair()
         far_end.setblocking(False)
-
-        async def serve() -> None:
-            with contextlib.suppress(OSError):
-                await self._serve_component(far_end, component)
-
-        task = asyncio.create_task(serve())
-        self._connections.add(task)
-        task.add_done_callback(self._connections.discard)
+        self._connections.start(self._serve_component(far_end, component))
         return near_end
 
     def tcp_component(self, address: str, port: int, host: str = "") -> Component | None:
@@ -366,6 +299,25 @@ class Gateways:
                 component = self._find_component(self.world.sites[name], target)
                 return component if component.tls == target.tls else None
         return None
+
+
+async def _accept(
+    connection: socket.socket, factory: Callable[[], asyncio.BaseProtocol], context: ssl.SSLContext | None = None
+) -> None:
+    loop = asyncio.get_running_loop()
+    await loop.connect_accepted_socket(factory, connection, ssl=context, ssl_handshake_timeout=10 if context else None)
+
+
+async def _serve_http(connection: socket.socket, handler: Handler, context: ssl.SSLContext | None = None) -> None:
+    with contextlib.suppress(ssl.SSLError, ConnectionError):
+        await _accept(connection, web.Server(handler, access_log=None), context)
+
+
+def _choose_context(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> ssl.SSLContext:
+    try:
+        return _create_context(*_served_pair(pair, open_port))
+    except (ssl.SSLError, ValueError):
+        return _create_context(*_served_pair(None, open_port))
 
 
 def _served_pair(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> tuple[bytes, bytes]:

@@ -9,31 +9,18 @@ import socket
 import ssl
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, cast
+from typing import cast
 from urllib.parse import quote
 
 from aiohttp import WSMsgType, web
 
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, frame_message, send_within_window
-from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, World
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.workloads.shared_state import Component
+from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, World
 
 #: gRPC's health check and its answer: with status (field 1) SERVING
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = b"\x08\x01"
 _IDLE = 60.0
-
-
-def alpn(component: Component) -> tuple[str, ...]:
-    """The protocols that a component offers in its TLS handshake."""
-    return ("h2",) if component.serves.protocol == "grpc" else ("http/1.1",)
-
-
-def speaks_http(world: World, protocol: str) -> bool:
-    """Whether `http_answer` supports components with this `Serves.protocol`."""
-    return protocol == "http" or protocol in world.services.http
 
 
 async def http_answer(

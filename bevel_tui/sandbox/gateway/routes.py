@@ -15,8 +15,9 @@ from typing import Literal
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.listeners import list_parents
 from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
-from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Pod
 from bevel_tui.sandbox.gateway.controller import find_certificate, find_gateway, judge_route
+from bevel_tui.sandbox.workloads.pod_requirements import command_of
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import balancer_addresses, selected_pods, target_port
 from bevel_tui.sandbox.workloads.shared_state import Site
@@ -139,7 +140,7 @@ def gateway_services(site: Site, kind: str) -> list[MutableObject]:
 
 def _ingress_class(pod: Object) -> str:
     for container in pod["spec"].get("containers") or ():
-        for argument in [*(container.get("command") or ()), *(container.get("args") or ())]:
+        for argument in command_of(container):
             if argument.startswith("--ingress-class="):
                 return str(argument.partition("=")[2])
     return "haproxy"
@@ -238,10 +239,8 @@ def insecure_action(host: Object | None) -> str:
 
 def host_certificate(view: WatchCache, name: str) -> tuple[bytes, bytes] | None:
     """Certificate and key of the Host that matches a name. None if it has none or its Secret is missing."""
-    host = best_host(view, name)
-    if host is None:
-        return None
-    secret = JsonView(host).part("spec", "tlsSecret")
+    host = KubeObject(best_host(view, name))
+    secret = host.spec.part("tlsSecret")
     if not secret.get("name"):
         return None
     return secret_pair(view, secret.get("namespace") or host["metadata"]["namespace"], secret["name"])
@@ -249,21 +248,19 @@ def host_certificate(view: WatchCache, name: str) -> tuple[bytes, bytes] | None:
 
 def mapping_target(view: WatchCache, host: str, path: str) -> RouteBackend | None:
     """The backend for a Host header and path, from the most specific Mapping."""
-    best: tuple[tuple[int, int], MutableObject] | None = None
+    ranked_mappings = []
     for mapping in view.all("Mapping"):
         spec = mapping["spec"]
-        pattern = spec.get("hostname") or spec.get("host") or ""
-        prefix = spec.get("prefix", "/")
+        pattern, prefix = spec.get("hostname") or spec.get("host") or "", spec.get("prefix", "/")
         if pattern and covers_host(pattern, host) and path.startswith(prefix):
-            rank = (_rank_pattern(pattern), len(prefix))
-            if best is None or rank > best[0]:
-                best = (rank, mapping)
-    if best is None:
+            ranked_mappings.append(((_rank_pattern(pattern), len(prefix)), mapping))
+    if not ranked_mappings:
         return None
-    spec = best[1]["spec"]
+    _, mapping = max(ranked_mappings, key=lambda ranked: ranked[0])
+    spec = mapping["spec"]
     upgrade = "websocket" in (spec.get("allow_upgrade") or ())
     secure = bool(spec.get("tls"))
-    target = service_target(spec.get("service", ""), best[1]["metadata"]["namespace"], secure=secure, upgrade=upgrade)
+    target = service_target(spec.get("service", ""), mapping["metadata"]["namespace"], secure=secure, upgrade=upgrade)
     return replace(target, timeout=spec.get("timeout_ms", _DEFAULT_TIMEOUT_MS) / 1000 or None)
 
 
@@ -284,9 +281,8 @@ def service_target(text: str, namespace: str, *, secure: bool = False, upgrade: 
     host, _, port = address.partition(":")
     labels = host.split(".")
     service_namespace = labels[1] if len(labels) > 1 else namespace
-    return RouteBackend(
-        service_namespace, labels[0], int(port) if port.isdigit() else 443 if secure else 80, secure, upgrade
-    )
+    default_port = 443 if secure else 80
+    return RouteBackend(service_namespace, labels[0], int(port) if port.isdigit() else default_port, secure, upgrade)
 
 
 # ---------------------------------------------------------------- both

@@ -14,23 +14,18 @@ from typing import TypeVar
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.sandbox.clock import timestamp
-from bevel_tui.sandbox.workloads.watch_cache import AWAY, WatchCache, object_ref
+from bevel_tui.sandbox.workloads.watch_cache import AWAY, WatchCache, build_object, object_ref
 
 log = logging.getLogger(__name__)
 
 T = TypeVar("T")
 
 
-def owner_reference(owner: Object) -> dict[str, object]:
-    """The owner reference from a dependent to its controller."""
-    return {
-        "apiVersion": owner["apiVersion"],
-        "kind": owner["kind"],
-        "name": owner["metadata"]["name"],
-        "uid": owner["metadata"]["uid"],
-        "controller": True,
-        "blockOwnerDeletion": True,
-    }
+def owned_by(owner: Object) -> dict[str, object]:
+    """The part of a dependent's metadata that names its controller."""
+    meta = owner["metadata"]
+    reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": meta["name"], "uid": meta["uid"]}
+    return {"ownerReferences": [{**reference, "controller": True, "blockOwnerDeletion": True}]}
 
 
 def controlled_by(obj: Object) -> Object | None:
@@ -41,13 +36,15 @@ def controlled_by(obj: Object) -> Object | None:
     return None
 
 
-async def insist(request: Callable[[], Awaitable[T]]) -> T:
-    """Retry until the API server answers, as controllers and kubelets do, because it may be restarting. Raises
-    ApiError."""
+async def insist(request: Callable[[], Awaitable[T]], *harmless_statuses: int) -> T | None:
+    """Retry until the API server answers, as controllers and kubelets do, because it may be restarting. Returns None
+    for a refusal with a harmless status, and raises ApiError for others."""
     while True:
         try:
             return await request()
         except ApiError as error:
+            if error.status in harmless_statuses:
+                return None
             if error.status:
                 raise
         await asyncio.sleep(AWAY)
@@ -64,56 +61,43 @@ class ClusterWriter:
 
     async def create(self, obj: Object) -> MutableObject | None:
         """Create an object. Returns None if it exists. Raises ApiError for other refusals."""
-        try:
-            created_object = await insist(lambda: self.client.create(obj))
-        except ApiError as error:
-            if error.status == 409:
-                return None
-            raise
-        self.view.put(created_object)
-        return created_object
+        return self._remember(await insist(lambda: self.client.create(obj), 409))
+
+    def _remember(self, answer: MutableObject | None) -> MutableObject | None:
+        if answer is not None:
+            self.view.put(answer)
+        return answer
 
     async def status(self, obj: Object, status: Object) -> None:
         """Write a status, unless it equals the one in the cache."""
         meta = obj["metadata"]
-        kind, namespace, name = obj["kind"], meta.get("namespace"), meta["name"]
-        current_object = self.view.get(kind, namespace, name) or obj
-        have = KubeObject(current_object).status
+        have = KubeObject(self.view.get(obj["kind"], meta.get("namespace"), meta["name"]) or obj).status
         # servers omit zeros and empty lists, as Go does
-        if all((have.get(key) or None) == (value or None) for key, value in status.items()):
-            return
-        await self.patch(kind, namespace, name, {"status": dict(status)}, subresource="status")
+        if any((have.get(key) or None) != (value or None) for key, value in status.items()):
+            await self.update_status(obj, **status)
+
+    async def update(self, obj: Object, **parts: object) -> MutableObject | None:
+        """Merge parts, such as ``spec``, into an object. Returns None if it does not exist."""
+        return await self.patch(obj["kind"], obj["metadata"].get("namespace"), obj["metadata"]["name"], parts)
+
+    async def update_status(self, obj: Object, **fields: object) -> None:
+        """Merge fields into the status of an object."""
+        meta = obj["metadata"]
+        await self.patch(obj["kind"], meta.get("namespace"), meta["name"], {"status": fields}, subresource="status")
 
     async def patch(
         self, kind: str, namespace: str | None, name: str, body: Object, *, subresource: str | None = None
     ) -> MutableObject | None:
         """Apply a merge patch. Returns None if the object does not exist."""
-        try:
-            patched_object = await insist(
-                lambda: self.client.patch(object_ref(kind, namespace, name), body, subresource=subresource)
-            )
-        except ApiError as error:
-            if error.status == 404:
-                return None
-            raise
-        self.view.put(patched_object)
-        return patched_object
+        ref = object_ref(kind, namespace, name)
+        return self._remember(await insist(lambda: self.client.patch(ref, body, subresource=subresource), 404))
 
     async def bind(self, pod: Object, node: str) -> None:
         """Assign a pod to a node, as the scheduler does. Raises ApiError."""
         namespace, name = pod["metadata"]["namespace"], pod["metadata"]["name"]
         path = f"/api/v1/namespaces/{namespace}/pods/{name}/binding"
-        body = {
-            "apiVersion": "v1",
-            "kind": "Binding",
-            "metadata": {"name": name, "namespace": namespace},
-            "target": {"apiVersion": "v1", "kind": "Node", "name": node},
-        }
-        try:
-            await insist(lambda: self.client.request("POST", path, body=body))
-        except ApiError as error:
-            if error.status != 409:  # the answer to an earlier attempt was lost
-                raise
+        body = build_object("Binding", namespace, name, target={"apiVersion": "v1", "kind": "Node", "name": node})
+        await insist(lambda: self.client.request("POST", path, body=body), 409)  # an earlier attempt lost its answer
 
     async def delete(self, obj: Object) -> None:
         """Delete an object without a grace period, as a kubelet does after the last container has ended."""
@@ -126,11 +110,7 @@ class ClusterWriter:
             "propagationPolicy": "Background",
             "preconditions": {"uid": meta["uid"]},
         }
-        try:
-            await insist(lambda: self.client.request("DELETE", path, body=body))
-        except ApiError as error:
-            if error.status not in {404, 409}:
-                raise
+        await insist(lambda: self.client.request("DELETE", path, body=body), 404, 409)
 
     # ------------------------------------------------------------ events
 
@@ -142,9 +122,8 @@ class ClusterWriter:
     async def write_events(self) -> None:
         """Write the recorded Events until cancelled (one task per cluster)."""
         while True:
-            subject, kind, reason, message, component = await self._events.get()
             try:
-                await self._write_event(subject, kind, reason, message, component)
+                await self._write_event(*await self._events.get())
             except ApiError as error:
                 log.debug("an event was not written: %s", error)  # the namespace is going, most likely
 
@@ -165,26 +144,14 @@ class ClusterWriter:
             except ApiError as error:
                 if error.status != 404:
                     raise
-        await self.client.create(
-            {
-                "apiVersion": "v1",
-                "kind": "Event",
-                "metadata": {"name": name, "namespace": namespace},
-                "involvedObject": {
-                    "apiVersion": subject["apiVersion"],
-                    "kind": subject["kind"],
-                    "name": meta["name"],
-                    "namespace": meta.get("namespace", ""),
-                    "uid": meta.get("uid", ""),
-                },
-                "type": kind,
-                "reason": reason,
-                "message": message,
-                "source": {"component": component},
-                "reportingComponent": component,
-                "reportingInstance": "",
-                "firstTimestamp": current_time,
-                "lastTimestamp": current_time,
-                "count": count,
-            }
+        involved = {
+            "apiVersion": subject["apiVersion"],
+            "kind": subject["kind"],
+            **{field: meta.get(field, "") for field in ("name", "namespace", "uid")},
+        }
+        event = build_object(
+            "Event", namespace, name, involvedObject=involved, type=kind, reason=reason, message=message
         )
+        source = {"source": {"component": component}, "reportingComponent": component, "reportingInstance": ""}
+        occurrences = {"firstTimestamp": current_time, "lastTimestamp": current_time, "count": count}
+        await self.client.create(event | source | occurrences)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from functools import cache
 
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import Behaviour, ChartBehaviour
@@ -29,16 +30,10 @@ class Catalogue:
 
     def __init__(self, charts: Iterable[ChartBehaviour]) -> None:
         self._table = [(b, re.compile(b.workload), re.compile(b.container)) for chart in charts for b in chart.pods]
-        self._found: dict[tuple[str, str, str], ContainerBehaviourMatch | None] = {}
-
-    def find(self, kind: str, workload: str, container: str) -> ContainerBehaviourMatch | None:
-        """The behaviour of `container` in the workload of that kind and name. None for an unknown chart."""
-        key = (kind, workload, container)
-        if key not in self._found:
-            self._found[key] = self._search(*key)
-        return self._found[key]
+        self.find = cache(self._search)
 
     def _search(self, kind: str, workload: str, container: str) -> ContainerBehaviourMatch | None:
+        """The behaviour of `container` in the workload of that kind and name. None for an unknown chart."""
         for behaviour, name, inner in self._table:
             if behaviour.kind == kind and inner.fullmatch(container) and (match := name.fullmatch(workload)):
                 return ContainerBehaviourMatch(behaviour, match.groupdict())

@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.workloads.pod_requirements import environment, files
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.workloads.shared_state import World
+from bevel_tui.sandbox.workloads.shared_state import World
 
 #: containerd's message if an image does not contain the program
 _NO_PROGRAM = (
@@ -23,15 +20,12 @@ async def run_command(
 ) -> CommandResult:
     """Run a command in a container. Commands that end the container's program (``kill 1``, ``quitquitquit`` of
     Istio's proxy) end the container."""
-    container_run = next(
-        (candidate for candidate in world.running.get((cluster, namespace, pod), ()) if candidate.name == container),
-        None,
-    )
+    container_run = world.find_container(cluster, namespace, pod, container)
     view = world.sites[cluster].view
     obj = view.get("Pod", namespace, pod)
     if obj is None or container_run is None or "running" not in container_run.status()["state"]:
         return CommandResult(1, errors=f"container not found ({container!r})")
-    program, *arguments = [*command, ""][: len(command)] or [""]
+    program, *arguments = command or [""]
     match program, *arguments:
         case ("pilot-agent", "request", "POST", "quitquitquit"):
             container_run.end(0)
@@ -44,9 +38,8 @@ async def run_command(
         case ("echo", *_):
             return CommandResult(0, " ".join(arguments) + "\n")
         case ("env",):
-            return CommandResult(
-                0, "".join(f"{key}={value}\n" for key, value in environment(view, obj, container_run.spec).items())
-            )
+            variables = environment(view, obj, container_run.spec)
+            return CommandResult(0, "".join(f"{key}={value}\n" for key, value in variables.items()))
         case ("cat", path):
             # the files of a deleted Secret stay in a running container
             mounted = world.mounted.get(obj["metadata"]["uid"], {}) | files(view, obj, container_run.spec)

@@ -9,8 +9,7 @@ from ipaddress import ip_address, ip_network
 from urllib.parse import urlsplit
 
 from bevel_tui.reachability.dns_records import is_ip
-from bevel_tui.records.objects import Object, Pod
-from bevel_tui.sandbox.apiserver.selectors import label_map
+from bevel_tui.records.objects import JsonView, Object, Pod, matches_selector
 from bevel_tui.sandbox.workloads.fake_probe_pod import InsideFaults
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
@@ -92,7 +91,7 @@ def resolves(view: WatchCache, pod: Object) -> bool:
         policy["spec"]
         for policy in view.all("NetworkPolicy", pod["metadata"]["namespace"])
         if "Egress" in (policy["spec"].get("policyTypes") or (("Egress",) if policy["spec"].get("egress") else ()))
-        and label_map(policy["spec"].get("podSelector"))(labels)
+        and matches_selector(JsonView(policy).part("spec", "podSelector"), labels)
     ]
     return not holding or any(_rule_allows_dns(rule) for spec in holding for rule in spec.get("egress") or ())
 
@@ -110,5 +109,5 @@ def _peer_reaches_dns(peer: Object) -> bool:
     if block:
         inside = ip_address(ADDRESS) in ip_network(block["cidr"], strict=False)
         return inside and not any(ip_address(ADDRESS) in ip_network(each, strict=False) for each in block.get("except") or ())  # fmt: skip
-    space = peer.get("namespaceSelector")
-    return space is not None and label_map(space)(_SPACE) and label_map(peer.get("podSelector"))(_PODS)
+    space, pods = peer.get("namespaceSelector"), JsonView(peer).part("podSelector")
+    return space is not None and matches_selector(space, _SPACE) and matches_selector(pods, _PODS)

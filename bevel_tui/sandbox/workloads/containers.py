@@ -6,9 +6,11 @@ import asyncio
 import hashlib
 import re
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Protocol
+from functools import partial
+from typing import Protocol
 
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.reachability.probe_pod.job import ROLE_PROBE
 from bevel_tui.records.objects import ContainerSpec, KubeObject, MutableObject, Object
 from bevel_tui.records.text.quantities import number
 from bevel_tui.sandbox.apiserver.admission.mesh_injection import PROXIES
@@ -16,11 +18,16 @@ from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
 from bevel_tui.sandbox.workloads.connections import ADDRESS, resolves
-from bevel_tui.sandbox.workloads.pod_requirements import claim_names, environment, files, missing_environment
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+from bevel_tui.sandbox.workloads.fake_probe_pod import own_role, simulate
+from bevel_tui.sandbox.workloads.pod_requirements import (
+    claim_names,
+    command_of,
+    environment,
+    files,
+    missing_environment,
+)
 from bevel_tui.sandbox.workloads.shared_state import Site, World
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 #: seconds for containers without a known behaviour: duration of a task, and start of a server
 TASK_SECONDS = 0.5
@@ -77,6 +84,7 @@ class ContainerRun:
 
     def __init__(self, pod: RunningPod, spec: Object, *, init: bool) -> None:
         self.pod = pod
+        self.world, self.site = pod.world, pod.site
         self.spec = spec
         self.init = init
         self.name: str = spec["name"]
@@ -84,15 +92,11 @@ class ContainerRun:
         self.finished = False
         self.ready = False
         self.restarts = 0
+        is_initializing = pod.pod["spec"].get("initContainers") and not init
         self._state: MutableObject = {
-            "waiting": {
-                "reason": "PodInitializing"
-                if pod.pod["spec"].get("initContainers") and not init
-                else "ContainerCreating"
-            }
+            "waiting": {"reason": "PodInitializing" if is_initializing else "ContainerCreating"}
         }
         self._last: dict[str, object] = {}
-        self._since = ""
         self._lines: list[str] = []
         #: no line was logged since the last start
         self._fresh = True
@@ -137,9 +141,9 @@ class ContainerRun:
             self.finished = self.started = True
             self._restored = self._state["terminated"].get("exitCode") == 0
             return self._restored
-        self.started = self.ready = self._restored = (
-            "running" in self._state and self._find_part() is not None and (not self._is_task(self._find_part()))
-        )
+        part = self._find_part()
+        is_running_server = "running" in self._state and part is not None and not self._is_task(part)
+        self.started = self.ready = self._restored = is_running_server
         return self._restored
 
     async def _wait(self, reason: str, message: str = "") -> None:
@@ -150,14 +154,14 @@ class ContainerRun:
     # ------------------------------------------------------------ lifecycle
 
     def _find_part(self) -> ContainerBehaviourMatch | None:
-        kind, workload = workload_of(self.pod.site.view, self.pod.pod)
-        return self.pod.world.catalogue.find(kind, workload, self.name)
+        kind, workload = workload_of(self.site.view, self.pod.pod)
+        return self.world.catalogue.find(kind, workload, self.name)
 
     def _is_task(self, part: ContainerBehaviourMatch | None) -> bool:
         """Whether the container ends by itself."""
         if self.init or (part and part.behaviour.kind == "Job"):
             return True
-        kind, _ = workload_of(self.pod.site.view, self.pod.pod)
+        kind, _ = workload_of(self.site.view, self.pod.pod)
         return kind == "Job" or (kind == "Pod" and self.pod.policy != "Always")
 
     async def run(self) -> bool:
@@ -171,19 +175,15 @@ class ContainerRun:
         while True:
             await self._configure()
             code = await self._run_once()
-            if code == 0 and (self.init or self.pod.policy != "Always"):
+            if self.pod.policy == "Never" or (code == 0 and (self.init or self.pod.policy != "Always")):
                 self.finished = True
                 await self.pod.publish()
-                return True
-            if self.pod.policy == "Never":
-                self.finished = True
-                await self.pod.publish()
-                return False
+                return code == 0
             await self._back_off(code)
 
     async def _pull_image(self) -> None:
         image = self.spec.get("image", "")
-        world = self.pod.world
+        world = self.world
         await self._wait_for_pull(image)
         if world.pullable(image):
             self.pod.event("Normal", "Pulled", f'Container image "{image}" already present on machine')
@@ -196,74 +196,62 @@ class ContainerRun:
             await world.clock.sleep(0.5)
             self.pod.event("Warning", "Failed", message)
             self.pod.event("Warning", "Failed", "Error: ErrImagePull")
-            await self._wait("ErrImagePull", f"rpc error: code = NotFound desc = {cause}")
-            await world.clock.sleep(2.0)
-            await self._wait("ImagePullBackOff", f'Back-off pulling image "{image}": ErrImagePull: {cause}')
-            await self._delay_pull(image, delay)
+            await self._fail_pull(image, f"rpc error: code = NotFound desc = {cause}", cause, delay)
             delay = min(delay * 2, BACKOFF_LIMIT)
 
-    async def _delay_pull(self, image: str, seconds: float) -> None:
+    async def _fail_pull(self, image: str, error: str, cause: str, seconds: float) -> None:
         """Wait for the next pull. Each synchronization of the pod until then records the same two Events, although
         nothing is pulled [kubernetes: pkg/kubelet/images/image_manager.go, kuberuntime_container.go]."""
+        await self._wait("ErrImagePull", error)
+        await self.world.clock.sleep(2.0)
+        await self._wait("ImagePullBackOff", f'Back-off pulling image "{image}": ErrImagePull: {cause}')
         while seconds > 0:
             self.pod.event("Normal", "BackOff", f'Back-off pulling image "{image}"')
             self.pod.event("Warning", "Failed", "Error: ImagePullBackOff")
-            await self.pod.world.clock.sleep(min(seconds, RESYNC_SECONDS))
+            await self.world.clock.sleep(min(seconds, RESYNC_SECONDS))
             seconds -= RESYNC_SECONDS
 
     async def _wait_for_pull(self, image: str) -> None:
         """Wait while a fault prevents the pull, with the kubelet's attempts, errors and back-off."""
-        world, pod = self.pod.world, self.pod
+        world, pod = self.world, self.pod
         while (trouble := world.active_faults.at("pull", pod.site.name, pod.pod, image)) is not None:
             message = trouble.words(pod.pod, image)
             if trouble.reason == "InvalidImageName":
                 pod.event("Warning", "InspectFailed", message)
                 await self._wait(trouble.reason, message)
+                await world.clock.sleep(BACKOFF_SECONDS)
             else:
                 pod.event("Warning", "Failed", f'Failed to pull image "{image}": {message}')
-                await self._wait("ErrImagePull", message)
-                await world.clock.sleep(2.0)
-                await self._wait("ImagePullBackOff", f'Back-off pulling image "{image}": ErrImagePull: {message}')
-                await self._delay_pull(image, BACKOFF_SECONDS)
-                continue
-            await world.clock.sleep(BACKOFF_SECONDS)
+                await self._fail_pull(image, message, message, BACKOFF_SECONDS)
 
     async def _configure(self) -> None:
-        view = self.pod.site.view
-        world, pod = self.pod.world, self.pod
+        world, pod = self.world, self.pod
         while (trouble := world.active_faults.at("configure", pod.site.name, pod.pod)) is not None:
             pod.event("Warning", "Failed", f"Error: {trouble.words(pod.pod)}")
             await self._wait(trouble.reason, trouble.words(pod.pod))
             await world.clock.sleep(BACKOFF_SECONDS)
-        last_problem = ""
-
-        def settled() -> str | None:
-            problem = missing_environment(view, self.pod.pod, self.spec)
-            return "ok" if problem is None else problem if problem != last_problem else None
-
-        while (answer := await view.until(["ConfigMap", "Secret"], settled)) != "ok":
-            last_problem = answer
-            self.pod.event("Warning", "Failed", f"Error: {answer}")
-            await self._wait("CreateContainerConfigError", answer)
+        find_problem = partial(missing_environment, self.site.view, pod.pod, self.spec)
+        async for problem in self.site.view.follow_problem(["ConfigMap", "Secret"], find_problem):
+            pod.event("Warning", "Failed", f"Error: {problem}")
+            await self._wait("CreateContainerConfigError", problem)
 
     async def _run_once(self) -> int:
         """Start the container once. Returns its exit code."""
         self.pod.event("Normal", "Created", f"Created container: {self.name}")
         self.pod.event("Normal", "Started", f"Started container {self.name}")
-        self._since = timestamp()
+        started_at = timestamp()
         self.started = self._fresh = True
-        self._state = {"running": {"startedAt": self._since}}
+        self._state = {"running": {"startedAt": started_at}}
         await self._flush()  # from now on what the last run wrote is that of the previous one
         await self.pod.publish()
         part = self._find_part()
         self._keep_mounts(part)
         if part is not None and part.behaviour.serves:
-            self.pod.world.server_started(self.pod.site, self.pod.pod)
+            self.world.server_started(self.site, self.pod.pod)
         trouble = self._find_trouble()
         if trouble is not None:
-            await self.pod.world.clock.sleep(TASK_SECONDS)
-            for line in trouble.lines:
-                self._log(line)
+            await self.world.clock.sleep(TASK_SECONDS)
+            self._lines += trouble.lines
         code = await self._do_work(part) if trouble is None else trouble.exit_code
         if code is None and part is not None and part.behaviour.consensus is not None:
             self._log(part.behaviour.consensus.line)
@@ -272,7 +260,7 @@ class ContainerRun:
         await self._flush(end=code is not None)
         if code is None:
             self.ready = True
-            self.pod.world.ready_since[self.pod.pod["metadata"]["uid"]] = self.pod.world.clock.now()
+            self.world.ready_since[self.pod.pod["metadata"]["uid"]] = self.world.clock.now()
             await self.pod.publish()
             code = await self._run_server()
         self.ready = False
@@ -281,7 +269,7 @@ class ContainerRun:
                 "exitCode": code,
                 "reason": trouble.reason if trouble is not None else "Completed" if code == 0 else "Error",
                 **({"message": trouble.message} if trouble is not None and trouble.message else {}),
-                "startedAt": self._since,
+                "startedAt": started_at,
                 "finishedAt": timestamp(),
             }
         }
@@ -289,8 +277,8 @@ class ContainerRun:
 
     async def _run_server(self) -> int:
         """Run a server until it is ended. A fault that was active at its start is logged repeatedly."""
-        world, count = self.pod.world, 0
-        trouble = world.active_faults.at("serve", self.pod.site.name, self.pod.pod)
+        world, count = self.world, 0
+        trouble = world.active_faults.at("serve", self.site.name, self.pod.pod)
         while trouble is not None and not self._end.done():
             for line in trouble.lines:
                 self._log(line.replace("{count}", str(count)))
@@ -302,26 +290,26 @@ class ContainerRun:
 
     def _is_volume_full(self, trouble: FaultEffect) -> bool:
         """Whether the sizes of the pod's volumes are unchanged since they were first full."""
-        view, key = self.pod.site.view, (self.pod.namespace, self.pod.name)
+        view, key = self.site.view, (self.pod.namespace, self.pod.name)
         claims = [view.read("PersistentVolumeClaim", self.pod.namespace, name) for name in claim_names(self.pod.pod)]
         sizes = [claim.status.text("capacity", "storage") for claim in claims]
-        return not trouble.fills or self.pod.world.active_faults.full.setdefault(key, sizes) == sizes
+        return not trouble.fills or self.world.active_faults.full.setdefault(key, sizes) == sizes
 
     def _has_more_memory(self, trouble: FaultEffect) -> bool:
         """Whether the container's memory limit has been raised since this trouble first killed it."""
         if trouble.reason != "OOMKilled":
             return False
         limit = number(ContainerSpec(self.spec).limits.get("memory", "")) or 0
-        return limit > self.pod.world.active_faults.exceeded_limits.setdefault((self.pod.namespace, self.name), limit)
+        return limit > self.world.active_faults.exceeded_limits.setdefault((self.pod.namespace, self.name), limit)
 
     def _find_trouble(self) -> FaultEffect | None:
         """The trouble that ends this container. It affects init containers or the others. If a pod has no init
         containers, a trouble for them affects its first container. Without access to the name service, the first
         container of a known chart also ends."""
-        trouble = self.pod.world.active_faults.at("run", self.pod.site.name, self.pod.pod)
+        trouble = self.world.active_faults.at("run", self.site.name, self.pod.pod)
         if trouble is not None and (not self._is_volume_full(trouble) or self._has_more_memory(trouble)):
             return None
-        if trouble is None and self._find_part() is not None and not resolves(self.pod.site.view, self.pod.pod):
+        if trouble is None and self._find_part() is not None and not resolves(self.site.view, self.pod.pod):
             trouble = _NO_NAMES
         if trouble is None or (trouble.part == "init") == self.init:
             return trouble
@@ -332,44 +320,39 @@ class ContainerRun:
         """Keep the mounted files of a server, which reads them only at its start. Later changes of ConfigMaps do not
         affect it."""
         if part is not None and part.behaviour.serves:
-            mounted = self.pod.world.mounted.setdefault(self.pod.pod["metadata"]["uid"], {})
-            mounted |= files(self.pod.site.view, self.pod.pod, self.spec)
-            shown_identities = self.pod.world.identities_shown.setdefault(self.pod.pod["metadata"]["uid"], {})
+            mounted = self.world.mounted.setdefault(self.pod.pod["metadata"]["uid"], {})
+            mounted |= files(self.site.view, self.pod.pod, self.spec)
+            shown_identities = self.world.identities_shown.setdefault(self.pod.pod["metadata"]["uid"], {})
             for name in {part.fill(serves.tls[0]) for serves in part.behaviour.serves if serves.tls}:
-                secret = self.pod.site.view.get("Secret", self.pod.namespace, name)
+                secret = self.site.view.get("Secret", self.pod.namespace, name)
                 if secret is not None:
                     shown_identities[name] = dict(KubeObject(secret).data)
 
     async def _do_work(self, part: ContainerBehaviourMatch | None) -> int | None:
         """Do the container's work. Returns an exit code, or None for a server that is now ready and keeps running."""
-        from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed
-        from bevel_tui.sandbox.workloads.fake_probe_pod import is_probe, own_role, simulate
-
-        clock = self.pod.world.clock
+        clock = self.world.clock
         task = self._is_task(part)
         if self.name in PROXIES:
             return None
-        if part is None and is_probe(self.pod.pod):
+        if part is None and own_role(self.pod.pod) == ROLE_PROBE:
             await clock.sleep(TASK_SECONDS)
-            return await simulate(self.pod.world, self.pod.site, self.spec, self._log)
-        if part is None and (program := self.pod.world.programs.get(f"role {own_role(self.pod.pod)}")) is not None:
+            return await simulate(self.world, self.site, self.spec, self._log)
+        if part is None and (program := self.world.programs.get(f"role {own_role(self.pod.pod)}")) is not None:
             await clock.sleep(TASK_SECONDS)
             await program(self._build_context({}))
             return 0
         if part is None:
             await clock.sleep(TASK_SECONDS if task and not self.init else SERVER_SECONDS)
-            code = _plain_exit(self.spec)
             self._log("simulated: nothing runs here")
-            return code if code is not None else 0 if task and not _runs_forever(self.spec) else None
+            return _guess_exit_code(" ".join(command_of(self.spec)).strip(), task)
         if part.behaviour.waits_for and not await self._await_secrets(part):
             return 1
         await clock.sleep(part.behaviour.seconds)
         if part.behaviour.program:
             try:
-                await self.pod.world.programs[part.behaviour.program](self._build_context(part.groups))
+                await self.world.programs[part.behaviour.program](self._build_context(part.groups))
             except ContainerFailed as error:
-                for line in error.message.splitlines():
-                    self._log(line)
+                self._lines += error.message.splitlines()
                 return error.exit_code
             except ApiError as error:
                 self._log(f"Error from server ({error.reason}): {error.message}")
@@ -377,18 +360,15 @@ class ContainerRun:
         return 0 if task else None
 
     def _build_context(self, groups: Mapping[str, str]) -> PodContext:
-        from bevel_tui.sandbox.workloads.fake_containers import PodContext
-
-        view = self.pod.site.view
+        view = self.site.view
         return PodContext(
-            world=self.pod.world,
-            site=self.pod.site,
+            world=self.world,
+            site=self.site,
             pod=self.pod.pod,
             container=self.name,
-            workload=workload_of(view, self.pod.pod)[1],
             groups=groups,
             env=environment(view, self.pod.pod, self.spec),
-            args="\n".join([*(self.spec.get("command") or ()), *(self.spec.get("args") or ())]),
+            args="\n".join(command_of(self.spec)),
             files=files(view, self.pod.pod, self.spec),
             log=self._log,
             flush=self._flush,
@@ -398,7 +378,7 @@ class ContainerRun:
         """Wait for Secrets like the charts' certificates-init with bevel-tui's `healthCheck`: check every second,
         until a timeout."""
         secret_names = [part.fill(name) for name in part.behaviour.waits_for]
-        view = self.pod.site.view
+        view = self.site.view
         namespace = self.pod.namespace
         kind = "Orderer" if "orderer" in workload_of(view, self.pod.pod)[1] else "Peer"
 
@@ -413,12 +393,11 @@ class ContainerRun:
             self._log(f"{kind} certificates have not been obtained, sleeping for {POLL_SECONDS:.0f}")
             await self._flush()
             try:
-                await asyncio.wait_for(view.until(["Secret"], there), POLL_SECONDS / self.pod.world.clock.speed)
+                await asyncio.wait_for(view.until(["Secret"], there), POLL_SECONDS / self.world.clock.speed)
             except TimeoutError:
                 continue
-        the = "" if kind == "Orderer" else "The "
-        name = kind if not the else kind.lower()
-        self._log(f"Retry attempted {tries} times, {the}{name} certificates have not been obtained.")
+        subject = "Orderer" if kind == "Orderer" else "The peer"
+        self._log(f"Retry attempted {tries} times, {subject} certificates have not been obtained.")
         return False
 
     async def _back_off(self, code: int) -> None:
@@ -431,7 +410,7 @@ class ContainerRun:
         if self.restarts == 0:
             await self.pod.publish()
             self._last, self.restarts = self._state, 1
-            await self.pod.world.clock.sleep(SYNC_SECONDS)
+            await self.world.clock.sleep(SYNC_SECONDS)
             return
         self._last = self._state
         delay = min(BACKOFF_SECONDS * 2 ** (self.restarts - 1), BACKOFF_LIMIT)
@@ -439,7 +418,7 @@ class ContainerRun:
         self.pod.event("Warning", "BackOff", f"Back-off restarting failed container {self.name} in pod {pod_label}")
         message = f"back-off {delay:.0f}s restarting failed container={self.name} pod={pod_label}"
         await self._wait("CrashLoopBackOff", message)
-        await self.pod.world.clock.sleep(delay)
+        await self.world.clock.sleep(delay)
         self.restarts += 1
 
     # ------------------------------------------------------------ logs
@@ -451,19 +430,13 @@ class ContainerRun:
         lines, self._lines = self._lines, []
         restart, self._fresh = self._fresh and self.restarts > 0, False
         if lines or end or restart:
-            pod = self.pod
-            await pod.site.logs(pod.namespace, pod.name, self.name, lines, restart=restart, end=end)
+            await self.site.logs(self.pod.namespace, self.pod.name, self.name, lines, restart=restart, end=end)
 
 
-def _runs_forever(spec: Object) -> bool:
-    """Whether a command obviously never ends."""
-    command_line = " ".join([*(spec.get("command") or ()), *(spec.get("args") or ())])
-    return re.search(r"\bsleep infinity\b|\btail -f\b", command_line) is not None
-
-
-def _plain_exit(spec: Object) -> int | None:
-    """The exit code of a trivial command (``exit 3``, ``false``), for manual tests."""
-    command_line = " ".join([*(spec.get("command") or ()), *(spec.get("args") or ())]).strip()
-    if match := re.search(r"\bexit (\d+)\s*$", command_line):
+def _guess_exit_code(command_line: str, is_task: bool) -> int | None:
+    """The exit code of an unknown container, None if it keeps running. Manual tests can use ``exit 3`` or ``false``."""
+    if match := re.search(r"\bexit (\d+)$", command_line):
         return int(match.group(1))
-    return 1 if command_line in {"false", "/bin/false"} else None
+    if command_line in {"false", "/bin/false"}:
+        return 1
+    return 0 if is_task and not re.search(r"\bsleep infinity\b|\btail -f\b", command_line) else None

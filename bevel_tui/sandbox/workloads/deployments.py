@@ -6,76 +6,60 @@ import copy
 
 from bevel_tui.records.objects import MutableObject, Object, Workload
 from bevel_tui.sandbox.clock import timestamp
-from bevel_tui.sandbox.workloads.api_writes import owner_reference
+from bevel_tui.sandbox.workloads.api_writes import owned_by
+from bevel_tui.sandbox.workloads.controller import object_key
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.nodes import assigned_node
-from bevel_tui.sandbox.workloads.pod_templates import Controller, dependents, template_hash
-from bevel_tui.sandbox.workloads.work_queue import Key
+from bevel_tui.sandbox.workloads.pod_templates import WorkloadController, template_hash
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 REVISION = "deployment.kubernetes.io/revision"
 
 
-class ReplicaSets(Controller):
+class ReplicaSets(WorkloadController):
     """Keeps the number of pods of a ReplicaSet."""
 
     kind = "ReplicaSet"
-    dependent = "Pod"
 
-    async def reconcile(self, key: Key) -> None:
-        """Create or delete pods until their number is correct."""
-        owner = self.view.get("ReplicaSet", *key)
-        if owner is None or owner["metadata"].get("deletionTimestamp"):
-            return
-        pods = [p for p in dependents(self.view, "Pod", owner) if phase(p) not in {"Failed", "Succeeded"}]
+    async def _sync(self, owner: MutableObject) -> None:
+        pods = [p for p in self._list_dependents(owner) if phase(p) not in {"Failed", "Succeeded"}]
         pods = [p for p in pods if not p["metadata"].get("deletionTimestamp")]
         wanted_replicas = owner["spec"].get("replicas", 1)
         for _ in range(wanted_replicas - len(pods)):
             if not await self._create_pod(owner, {}):
                 break
         for pod in sorted(pods, key=is_ready)[: max(len(pods) - wanted_replicas, 0)]:
-            await self.cluster_writer.delete(pod)
-        pods = dependents(self.view, "Pod", owner)
+            await self.writer.delete(pod)
+        pods = self._list_dependents(owner)
         ready_pods = sum(is_ready(p) for p in pods)
-        await self.cluster_writer.status(
-            owner,
-            {
-                "observedGeneration": owner["metadata"].get("generation", 1),
-                "replicas": min(len(pods), wanted_replicas) if len(pods) > wanted_replicas else len(pods),
-                "fullyLabeledReplicas": len(pods),
-                "readyReplicas": ready_pods,
-                "availableReplicas": ready_pods,
-            },
-        )
+        status = {
+            "replicas": min(len(pods), wanted_replicas),
+            "fullyLabeledReplicas": len(pods),
+            "readyReplicas": ready_pods,
+            "availableReplicas": ready_pods,
+        }
+        await self._write_status(owner, status)
 
 
-class Deployments(Controller):
+class Deployments(WorkloadController):
     """Keeps one ReplicaSet per pod template. The old one is scaled down when the new one is ready."""
 
     kind = "Deployment"
     dependent = "ReplicaSet"
 
-    async def reconcile(self, key: Key) -> None:
-        """Do the next step for one Deployment and update its status."""
-        owner = self.view.get("Deployment", *key)
-        if owner is None or owner["metadata"].get("deletionTimestamp"):
-            return
+    async def _sync(self, owner: MutableObject) -> None:
         wanted_replicas = owner["spec"].get("replicas", 1)
         digest = template_hash(owner["spec"]["template"])
-        sets = dependents(self.view, "ReplicaSet", owner)
+        sets = self._list_dependents(owner)
         new = next((s for s in sets if s["metadata"]["labels"].get("pod-template-hash") == digest), None)
         if new is None:
             revision = 1 + max((int(Workload(s).annotations.get(REVISION, 0)) for s in sets), default=0)
             new = await self._create_set(owner, digest, wanted_replicas, revision)
             if new is None:
-                self.queue.add_later(key, 0.1)
+                self._add_later(object_key(owner), 0.1)
                 return
         elif new["spec"].get("replicas") != wanted_replicas:
-            new = (
-                await self.cluster_writer.patch(
-                    "ReplicaSet", key[0], new["metadata"]["name"], {"spec": {"replicas": wanted_replicas}}
-                )
-                or new
-            )
+            new = await self.writer.update(new, spec={"replicas": wanted_replicas}) or new
         counts = Workload(new).status
         old = [s for s in sets if s["metadata"]["uid"] != new["metadata"]["uid"] and s["spec"].get("replicas")]
         is_complete = counts.number("readyReplicas") >= wanted_replicas and counts.number("replicas") == wanted_replicas
@@ -83,10 +67,8 @@ class Deployments(Controller):
         recreate = strategy.get("type") == "Recreate" or strategy.value("rollingUpdate", "maxSurge") == 0
         if is_complete or recreate:
             for old_set in old:
-                await self.cluster_writer.patch(
-                    "ReplicaSet", key[0], old_set["metadata"]["name"], {"spec": {"replicas": 0}}
-                )
-        await self._update_status(owner, new, [*old, new], wanted_replicas, is_complete and not old)
+                await self.writer.update(old_set, spec={"replicas": 0})
+        await self._update_status(owner, new, old, is_complete and not old)
 
     async def _create_set(
         self, owner: MutableObject, digest: str, wanted_replicas: int, revision: int
@@ -96,44 +78,21 @@ class Deployments(Controller):
         selector = copy.deepcopy(owner["spec"]["selector"])
         selector.setdefault("matchLabels", {})["pod-template-hash"] = digest
         name = f"{owner['metadata']['name']}-{digest}"
-        created_set = await self.cluster_writer.create(
-            {
-                "apiVersion": "apps/v1",
-                "kind": "ReplicaSet",
-                "metadata": {
-                    "name": name,
-                    "namespace": owner["metadata"]["namespace"],
-                    "labels": dict(template["metadata"]["labels"]),
-                    "annotations": {REVISION: str(revision)},
-                    "ownerReferences": [owner_reference(owner)],
-                },
-                "spec": {"replicas": wanted_replicas, "selector": selector, "template": template},
-            }
-        )
-        if created_set:
+        annotations = {REVISION: str(revision)}
+        metadata = {"labels": dict(template["metadata"]["labels"]), "annotations": annotations, **owned_by(owner)}
+        spec = {"replicas": wanted_replicas, "selector": selector, "template": template}
+        replica_set = build_object("ReplicaSet", owner["metadata"]["namespace"], name, metadata, spec=spec)
+        if created_set := await self.writer.create(replica_set):
             message = f"Scaled up replica set {name} from 0 to {wanted_replicas}"
-            self.cluster_writer.event(owner, "Normal", "ScalingReplicaSet", message, self.component)
-            await self.cluster_writer.patch(
-                "Deployment",
-                owner["metadata"]["namespace"],
-                owner["metadata"]["name"],
-                {"metadata": {"annotations": {REVISION: str(revision)}}},
-            )
+            self._record_event(owner, "Normal", "ScalingReplicaSet", message)
+            await self.writer.update(owner, metadata={"annotations": annotations})
         return created_set
 
-    async def _update_status(
-        self,
-        owner: MutableObject,
-        new: MutableObject,
-        sets: list[MutableObject],
-        wanted_replicas: int,
-        is_complete: bool,
-    ) -> None:
-        current_deployment = (
-            self.view.get("Deployment", owner["metadata"]["namespace"], owner["metadata"]["name"]) or owner
-        )
+    async def _update_status(self, owner: Object, new: Object, old: list[MutableObject], is_complete: bool) -> None:
+        wanted_replicas = owner["spec"].get("replicas", 1)
+        current_deployment = self.view.get("Deployment", *object_key(owner)) or owner
         old_conditions = {condition.type: condition.json for condition in Workload(current_deployment).conditions}
-        statuses = [Workload(replica_set).status for replica_set in sets]
+        statuses = [Workload(replica_set).status for replica_set in (*old, new)]
         available = sum(counts.number("availableReplicas") for counts in statuses)
         total = sum(counts.number("replicas") for counts in statuses)
         updated = Workload(new).status.number("replicas")
@@ -149,7 +108,6 @@ class Deployments(Controller):
             else ("MinimumReplicasUnavailable", "Deployment does not have minimum availability.")
         )
         status = {
-            "observedGeneration": owner["metadata"].get("generation", 1),
             "replicas": total,
             "updatedReplicas": updated,
             "readyReplicas": available,
@@ -160,51 +118,41 @@ class Deployments(Controller):
                 build_condition(old_conditions.get("Progressing"), "Progressing", True, *progress),
             ],
         }
-        await self.cluster_writer.status(current_deployment, status)
+        await self._write_status(owner, status)
 
 
-class DaemonSets(Controller):
+class DaemonSets(WorkloadController):
     """Keeps one pod on every node."""
 
     kind = "DaemonSet"
-    dependent = "Pod"
 
-    async def reconcile(self, key: Key) -> None:
-        """Create missing pods, replace outdated ones and update the status."""
-        owner = self.view.get("DaemonSet", *key)
-        if owner is None or owner["metadata"].get("deletionTimestamp"):
-            return
+    async def _sync(self, owner: MutableObject) -> None:
         nodes = [n["metadata"]["name"] for n in self.view.all("Node")]
-        digest = template_hash(owner["spec"]["template"])
-        label = "controller-revision-hash"
-        pods = [p for p in dependents(self.view, "Pod", owner) if not p["metadata"].get("deletionTimestamp")]
+        label, digest = "controller-revision-hash", template_hash(owner["spec"]["template"])
+        labels = {label: digest}
+        pods = [p for p in self._list_dependents(owner) if not p["metadata"].get("deletionTimestamp")]
         outdated = [p for p in pods if p["metadata"]["labels"].get(label) != digest]
         on = {assigned_node(p) for p in pods}
         for node in nodes:
-            if node not in on and not await self._create_pod(
-                owner, {label: digest}, {"affinity": _node_affinity(owner, node)}
-            ):
+            if node not in on and not await self._create_pod(owner, labels, affinity=_node_affinity(owner, node)):
                 break
         # unready pods are replaced at once, others one at a time [kubernetes: pkg/controller/daemon/update.go]
         broken = [p for p in outdated if not is_ready(p)]
         for pod in broken or (outdated[:1] if all(is_ready(p) for p in pods) else ()):
-            await self.cluster_writer.delete(pod)
-        pods = dependents(self.view, "Pod", owner)
+            await self.writer.delete(pod)
+        pods = self._list_dependents(owner)
         current = [p for p in pods if p["metadata"]["labels"].get(label) == digest]
         ready_pods = sum(is_ready(p) for p in pods)
-        await self.cluster_writer.status(
-            owner,
-            {
-                "observedGeneration": owner["metadata"].get("generation", 1),
-                "desiredNumberScheduled": len(nodes),
-                "currentNumberScheduled": min(len(pods), len(nodes)),
-                "numberMisscheduled": 0,
-                "numberReady": ready_pods,
-                "numberAvailable": ready_pods,
-                "numberUnavailable": max(len(nodes) - ready_pods, 0) or None,
-                "updatedNumberScheduled": len(current),
-            },
-        )
+        status = {
+            "desiredNumberScheduled": len(nodes),
+            "currentNumberScheduled": min(len(pods), len(nodes)),
+            "numberMisscheduled": 0,
+            "numberReady": ready_pods,
+            "numberAvailable": ready_pods,
+            "numberUnavailable": max(len(nodes) - ready_pods, 0) or None,
+            "updatedNumberScheduled": len(current),
+        }
+        await self._write_status(owner, status)
 
 
 def _node_affinity(owner: MutableObject, node: str) -> dict[str, object]:
@@ -218,12 +166,7 @@ def _node_affinity(owner: MutableObject, node: str) -> dict[str, object]:
 def build_condition(before: Object | None, kind: str, true: bool, reason: str, message: str) -> dict[str, object]:
     """A condition that keeps its timestamps while nothing changes, so that an unchanged status is not written again."""
     value = "True" if true else "False"
-    same = before is not None and (before["status"], before.get("reason"), before.get("message")) == (
-        value,
-        reason,
-        message,
-    )
-    if same and before is not None:
+    if before and (before["status"], before.get("reason"), before.get("message")) == (value, reason, message):
         return dict(before)
     current_time = timestamp()
     transition_time = before["lastTransitionTime"] if before and before["status"] == value else current_time

@@ -14,6 +14,8 @@ gateway.
 from __future__ import annotations
 
 import base64
+import json
+import re
 import ssl
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
@@ -27,7 +29,8 @@ from bevel_tui.reachability.protocols.streams import ProbeError, Target, connect
 from bevel_tui.records.objects import TOKEN_FOLDER, KubeObject, MutableObject, Pod, get_mutable
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
-from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
+from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, Site, World
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
 class ContainerFailed(Exception):  # noqa: N818 - what happened, in the words of the vocabulary
@@ -48,14 +51,13 @@ class PodContext:
     site: Site
     pod: MutableObject
     container: str
-    workload: str
     groups: Mapping[str, str]
     env: Mapping[str, str]
     args: str
     files: Mapping[str, bytes]
     log: Callable[[str], None]
     #: writes the collected lines to the log immediately, for containers that do not end
-    flush: Callable[[], Awaitable[None]] | None = None
+    flush: Callable[[], Awaitable[None]]
 
     @property
     def namespace(self) -> str:
@@ -85,9 +87,29 @@ class PodContext:
         )
         return not is_withheld or f"{TOKEN_FOLDER}/ca.crt" in self.files
 
+    @property
+    def arguments(self) -> list[str]:
+        """The arguments of the pod's first container."""
+        return [str(argument) for argument in self.pod["spec"]["containers"][0].get("args") or ()]
+
     def text(self, path: str) -> str:
         """A mounted file as text. Empty if the file is not mounted."""
         return self.files.get(path, b"").decode(errors="replace")
+
+    def search(self, pattern: str, failure: str, exit_code: int = 1) -> re.Match[str]:
+        """The first match in the container's script. Raises ContainerFailed with `failure` if there is none."""
+        match = re.search(pattern, self.args)
+        if match is None:
+            raise self.fail(failure, exit_code)
+        return match
+
+    def decode_json(self, encoded: bytes, failure: str) -> MutableObject:
+        """A document in Base64, which stands for a binary file. Raises ContainerFailed with `failure` for other data."""
+        try:
+            document: MutableObject = json.loads(base64.b64decode(encoded))
+        except ValueError:
+            raise self.fail(failure) from None
+        return document
 
     def fail(self, message: str, exit_code: int = 1) -> ContainerFailed:
         """The exception for a failed container, to be raised by the caller."""
@@ -97,8 +119,7 @@ class PodContext:
         """Write lines to the log immediately."""
         for line in text.splitlines():
             self.log(line)
-        if self.flush is not None:
-            await self.flush()
+        await self.flush()
 
     # ------------------------------------------------------------ the API, as used by the script's kubectl
 
@@ -122,23 +143,22 @@ class PodContext:
             return {key: base64.b64decode(value) for key, value in data.items()}
         return {key: str(value).encode() for key, value in data.items()}
 
-    async def write(
-        self,
-        kind: str,
-        name: str,
-        data: Mapping[str, str | bytes],
-        secret_type: str = "Opaque",  # noqa: S107
-    ) -> bool:
+    async def write_missing(self, kind: str, name: str, data: Mapping[str, str | bytes]) -> None:
+        """Create an object unless kubectl get finds it."""
+        if await self.read(kind, name) is None:
+            await self.write(kind, name, data)
+
+    async def write_certificate(self, name: str, certificate: bytes, key: bytes) -> None:
+        """Create a Secret like kubectl create secret tls."""
+        await self.write("Secret", name, {"tls.crt": certificate, "tls.key": key}, type="kubernetes.io/tls")
+
+    async def write(self, kind: str, name: str, data: Mapping[str, str | bytes], **fields: str) -> bool:
         """Create an object like kubectl create. Returns False if it exists."""
         self._require_token()
         raw = {key: value.encode() if isinstance(value, str) else value for key, value in data.items()}
-        body: MutableObject = {
-            "apiVersion": "v1",
-            "kind": kind,
-            "metadata": {"name": name, "namespace": self.namespace},
-        }
+        body = build_object(kind, self.namespace, name)
         if kind == "Secret":
-            body |= {"type": secret_type, "data": {k: base64.b64encode(v).decode() for k, v in raw.items()}}
+            body |= {"type": "Opaque", **fields, "data": {k: base64.b64encode(v).decode() for k, v in raw.items()}}
         else:
             body["data"] = {key: value.decode() for key, value in raw.items()}
         try:
@@ -157,10 +177,9 @@ class PodContext:
         config_map = await self.site.client.get(ObjectRef("v1", "ConfigMap", name, self.namespace))
         if config_map is None:
             return False
+        changed_map = {**config_map, "data": change(get_mutable(config_map, "data"))}
         try:
-            self.site.view.put(
-                await self.site.client.replace({**config_map, "data": change(get_mutable(config_map, "data"))})
-            )
+            self.site.view.put(await self.site.client.replace(changed_map))
         except ApiError as error:
             if error.status != 409:
                 raise self.fail(f"Error from server: {error.message}") from None
@@ -171,12 +190,7 @@ class PodContext:
     async def replace(self, name: str, data: Mapping[str, str]) -> None:
         """Replace a ConfigMap like `kubectl create configmap --dry-run | kubectl replace`. Labels and other keys are
         lost."""
-        body: MutableObject = {
-            "apiVersion": "v1",
-            "kind": "ConfigMap",
-            "metadata": {"name": name, "namespace": self.namespace},
-            "data": dict(data),
-        }
+        body = build_object("ConfigMap", self.namespace, name, data=dict(data))
         ref = ObjectRef("v1", "ConfigMap", name, self.namespace)
         for _ in range(5):
             old = await self.site.client.get(ref)
@@ -205,15 +219,12 @@ class PodContext:
             return
         self.log(f"{kind.lower()}/{name} patched")
 
-    async def remove(self, kind: str, name: str) -> bool:
-        """Delete an object like kubectl delete. Returns False if it did not exist."""
-        is_deleted = await self.site.client.delete(ObjectRef("v1", kind, name, self.namespace))
-        self.log(
-            f'{kind.lower()} "{name}" deleted'
-            if is_deleted
-            else f'Error from server (NotFound): {kind.lower()}s "{name}" not found'
-        )
-        return is_deleted
+    async def remove(self, kind: str, name: str) -> None:
+        """Delete an object like kubectl delete."""
+        if await self.site.client.delete(ObjectRef("v1", kind, name, self.namespace)):
+            self.log(f'{kind.lower()} "{name}" deleted')
+        else:
+            self.log(f'Error from server (NotFound): {kind.lower()}s "{name}" not found')
 
     # ------------------------------------------------------------ the network
 
@@ -224,13 +235,15 @@ class PodContext:
             return in_cluster(self.world, self.site, host, int(port), self.namespace)
         return None
 
-    async def tls(self, host: str, port: int, trust: bytes, *, purpose: str) -> bytes:
-        """Open a TLS connection to ``host:port`` as the pod would, verified by the PEM in `trust`. Returns the
+    async def connect(self, address: str, trust: bytes, purpose: str, default_port: int = 443) -> bytes:
+        """Open a TLS connection to ``host[:port]`` as the pod would, verified by the PEM in `trust`. Returns the
         server's certificate (PEM).
 
         In-cluster names lead to Services, and others through the DNS server and a gateway. Raises ContainerFailed
         with `purpose` and the message of Go's resolver, dialer or TLS.
         """
+        host, _, port_text = address.partition(":")
+        port = int(port_text or default_port)
         endpoint = f"{host}:{port}"
         try:
             backend = in_cluster(self.world, self.site, host, port)
@@ -258,9 +271,7 @@ class PodContext:
             raise self.fail(f"{purpose}: dial tcp {endpoint}: {reason}") from None
 
     async def _connect_outside(self, address: str, host: str, port: int, trust: bytes) -> bytes:
-        context = ssl.create_default_context(cadata=trust.decode())
-        context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
+        context = _create_client_context(trust)
         dialer = Dialer(routes=self.world.dial)
         if f"{address}:{port}" not in self.world.dial:
             raise ConnectionRefusedError(address)
@@ -268,6 +279,20 @@ class PodContext:
         tls = writer.get_extra_info("ssl_object")
         writer.close()
         return ssl.DER_cert_to_PEM_cert(tls.getpeercert(binary_form=True)).encode()
+
+
+def find_file(files: Mapping[str, bytes], ending: str) -> bytes:
+    """The content of the first file whose path has this ending. Empty if there is none."""
+    return next((data for path, data in files.items() if path.endswith(ending)), b"")
+
+
+def _create_client_context(trust: bytes | None) -> ssl.SSLContext:
+    """Go and Java accept certificates that Python's strict mode refuses."""
+    context = ssl.create_default_context(cadata=trust.decode() if trust else None)
+    context.verify_flags = (context.verify_flags & ~ssl.VERIFY_X509_STRICT) | ssl.VERIFY_X509_PARTIAL_CHAIN
+    if trust is None:
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context
 
 
 def _go_words(error: ssl.SSLCertVerificationError, host: str) -> str:
@@ -279,32 +304,23 @@ def _go_words(error: ssl.SSLCertVerificationError, host: str) -> str:
 _TIMEOUT = 10.0
 
 
-@dataclass(frozen=True, slots=True)
-class HttpReply:
-    """Status and body of an HTTP answer."""
-
-    status: int
-    body: bytes
-
-    @property
-    def text(self) -> str:
-        """The body as text."""
-        return self.body.decode(errors="replace")
-
-
 async def request(
     context: PodContext, method: str, url: str, body: bytes = b"", *, trust: bytes | None = None
-) -> HttpReply:
+) -> HttpAnswer:
     """Send an HTTP request. `trust` (PEM) verifies an https server. None accepts any certificate (curl -k).
 
     Raises Unreachable with the message of a real client.
     """
     parts = urlsplit(url)
-    host, port = parts.hostname or "", parts.port or (443 if parts.scheme == "https" else 80)
+    secure = parts.scheme == "https"
+    host, port = parts.hostname or "", parts.port or (443 if secure else 80)
     path = parts.path or "/"
     component = in_cluster(context.world, context.site, host, port, context.namespace)
     if component is not None:
-        return _answer_directly(context, component, method, path, body, secure=parts.scheme == "https")
+        answer = context.world.services.http.get(component.serves.protocol)
+        if answer is None or component.tls != secure:
+            raise Unreachable("Empty reply from server")
+        return answer(context.world, component, method, path, body)
     addresses = context.world.names.addresses(host)
     if not addresses:
         raise Unreachable(f"Could not resolve host: {host}")
@@ -312,34 +328,14 @@ async def request(
         raise Unreachable(f"Failed to connect to {host} port {port}: Connection refused")
     target = Target(host, port, addresses[0], Dialer(routes=context.world.dial), _TIMEOUT)
     try:
-        return await _send_request(target, method, path, body, trust, secure=parts.scheme == "https")
+        connection = secured(target, _create_client_context(trust), {}, sni=host) if secure else connected(target, {})
+        async with connection as streams:
+            default_port = 443 if secure else 80
+            response = await exchange(
+                streams, target, {}, method=method, path=path, body=body, default_port=default_port
+            )
     except ssl.SSLCertVerificationError as error:
         raise Unreachable(f"PKIX path building failed: {error.verify_message}") from None
     except ProbeError as no:
         raise Unreachable(no.words) from None
-
-
-def _answer_directly(
-    context: PodContext, component: Component, method: str, path: str, body: bytes, *, secure: bool
-) -> HttpReply:
-    answer = context.world.services.http.get(component.serves.protocol)
-    if answer is None or component.tls != secure:
-        raise Unreachable("Empty reply from server")
-    reply = answer(context.world, component, method, path, body)
-    return HttpReply(reply.status, reply.body)
-
-
-async def _send_request(
-    target: Target, method: str, path: str, body: bytes, trust: bytes | None, *, secure: bool
-) -> HttpReply:
-    if not secure:
-        async with connected(target, {}) as streams:
-            response = await exchange(streams, target, {}, method=method, path=path, body=body)
-        return HttpReply(response.status, response.body)
-    tls = ssl.create_default_context(cadata=trust.decode() if trust else None)
-    tls.verify_flags = (tls.verify_flags & ~ssl.VERIFY_X509_STRICT) | ssl.VERIFY_X509_PARTIAL_CHAIN
-    if trust is None:
-        tls.check_hostname, tls.verify_mode = False, ssl.CERT_NONE
-    async with secured(target, tls, {}, sni=target.host) as streams:
-        response = await exchange(streams, target, {}, method=method, path=path, body=body, default_port=443)
-    return HttpReply(response.status, response.body)
+    return HttpAnswer(response.status, response.body)

@@ -15,11 +15,12 @@ import ssl
 from collections.abc import Callable, Iterator
 
 from bevel_tui.reachability.dns_records import is_ip
-from bevel_tui.reachability.probe_pod.job import ROLE, ROLE_PROBE
+from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HostQuestion
 from bevel_tui.records.objects import Object, Pod
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.tasks import gather_or_stop
 
 INSIDE, INSIDE_NAMESPACE = "bevel-tui-sandbox-inside", "kube-system"
 
@@ -29,16 +30,11 @@ def own_role(pod: Object) -> str:
     return Pod(pod).labels.get(ROLE, "")
 
 
-def is_probe(pod: Object) -> bool:
-    """Whether a pod is a probe pod of bevel-tui."""
-    return own_role(pod) == ROLE_PROBE
-
-
 async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], None]) -> int:
     """Run the checks in the container's arguments. Writes the script's lines to `log` and returns its exit code."""
     timeout = next((float(e["value"]) for e in spec.get("env") or () if e["name"] == "PROBE_TIMEOUT"), 5.0)
     questions = [HostQuestion.parse(argument) for argument in spec.get("args") or ()]
-    for lines in await asyncio.gather(*(_answer_question(world, site, question, timeout) for question in questions)):
+    for lines in await gather_or_stop(*(_answer_question(world, site, question, timeout) for question in questions)):
         for line in lines:
             log(f"{MARK} {line}")
     log(f"{MARK} end {len(questions)}")
@@ -46,38 +42,35 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
 
 
 async def _answer_question(world: World, site: Site, question: HostQuestion, patience: float) -> list[str]:
-    faults = InsideFaults(site)
-    addresses = faults.names(question.host)
+    faults, host = InsideFaults(site), question.host
+    addresses = faults.names(host)
     if addresses is None:
-        addresses = [question.host] if is_ip(question.host) else _resolve_host(world, site, question.host)
-    lines = [f"name {question.host} {','.join(addresses) or '-'}"]
+        addresses = [host] if is_ip(host) else _resolve_host(world, site, host)
+    lines = [f"name {host} {','.join(addresses) or '-'}"]
     for kind, port in question.tries:
         for address in addresses:
-            connection_state = faults.path(f"{address}:{port}")
-            if kind != "health" and question.host.endswith(".svc.cluster.local"):
-                lines.append(_check_service(world, site, question.host, port, address, kind, connection_state))
-                continue
-            if kind == "health":
-                health = None if connection_state else _find_node_health(world, site, question.host, port)
-                lines.append(f"health {question.host} {port} {address} {health or NO_ANSWER}")
-                continue
-            dial_address = world.dial.get(f"{address}:{port}")
-            if connection_state == "timeout":
-                await world.clock.sleep(patience)
-            # a connection to an address outside the sandbox times out
-            connection_state = connection_state or ("open" if dial_address is not None else "timeout")
-            if kind == "tcp":
-                lines.append(f"tcp {question.host} {port} {address} {connection_state} -")
-                continue
-            fingerprint = (
-                await _read_fingerprint(dial_address, question.host)
-                if connection_state == "open" and dial_address
-                else None
-            )
-            lines.append(
-                f"tls {question.host} {port} {address} {'served' if fingerprint else 'closed'} {fingerprint or '-'}"
-            )
+            failure = faults.path(f"{address}:{port}")
+            if kind == "health" or host.endswith(".svc.cluster.local"):
+                label, result = _check_service(world, site, host, port, kind, failure)
+            else:
+                if failure == "timeout":
+                    await world.clock.sleep(patience)
+                label, result = await _check_gateway(world.dial.get(f"{address}:{port}"), host, kind, failure)
+            lines.append(f"{label} {host} {port} {address} {result}")
     return lines
+
+
+async def _check_gateway(dial_address: str | None, host: str, kind: str, failure: str | None) -> tuple[str, str]:
+    """The kind and the result of a line. A connection to an address outside the sandbox times out."""
+    if kind == "tcp":
+        return "tcp", f"{failure or ('open' if dial_address else 'timeout')} -"
+    return "tls", _describe_certificate(
+        await _read_certificate(dial_address, host) if dial_address and not failure else None
+    )
+
+
+def _describe_certificate(der: bytes | None) -> str:
+    return f"served {hashlib.sha256(der).hexdigest()}" if der else "closed -"
 
 
 def _resolve_host(world: World, site: Site, host: str) -> list[str]:
@@ -93,38 +86,25 @@ def _resolve_host(world: World, site: Site, host: str) -> list[str]:
     return [address] if address else []
 
 
-def _check_service(world: World, site: Site, host: str, port: int, address: str, kind: str, failure: str | None) -> str:
-    """The output line for a Service of the cluster: a connection, a certificate, or the component's answer."""
+def _check_service(world: World, site: Site, host: str, port: int, kind: str, failure: str | None) -> tuple[str, str]:
+    """The kind and the result of a line about a Service: a connection, a certificate, or the component's answer."""
     component, refusal = None, "timeout"
     try:
         component = None if failure else in_cluster(world, site, host, port)
     except Unreachable as no:
         refusal = "refused" if "refused" in str(no) else "timeout"
     if kind == "tcp":
-        return f"tcp {host} {port} {address} {'open' if component else failure or refusal} -"
+        return "tcp", f"{'open' if component else failure or refusal} -"
     if kind == "tls":
-        digest = (
-            hashlib.sha256(ssl.PEM_cert_to_DER_cert(component.certificate.decode()))
-            if component and component.certificate
-            else None
-        )
-        return f"tls {host} {port} {address} {'served' if digest else 'closed'} {digest.hexdigest() if digest else '-'}"
+        pem = component.certificate if component else None
+        return "tls", _describe_certificate(ssl.PEM_cert_to_DER_cert(pem.decode()) if pem else None)
     answer_health = world.services.pods.get(kind)
     answer = answer_health(world, component) if answer_health is not None and component is not None else None
-    return f"health {host} {port} {address} {answer or NO_ANSWER}"
+    return "health", answer or NO_ANSWER
 
 
-def _find_node_health(world: World, site: Site, host: str, port: int) -> str | None:
-    """The health that a node behind a Service of the cluster reports. None if it reports nothing."""
-    try:
-        component = in_cluster(world, site, host, port)
-    except Unreachable:
-        return None
-    return None if component is None else world.services.pods["health"](world, component)
-
-
-async def _read_fingerprint(dial_address: str, host: str) -> str | None:
-    """The SHA-256 of the certificate that a listener sends for a host."""
+async def _read_certificate(dial_address: str, host: str) -> bytes | None:
+    """The certificate (DER) that a listener sends for a host."""
     address, _, port = dial_address.rpartition(":")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
@@ -134,9 +114,9 @@ async def _read_fingerprint(dial_address: str, host: str) -> str | None:
             _, writer = await asyncio.open_connection(address, int(port), ssl=context, server_hostname=host)
     except (OSError, TimeoutError):
         return None
-    der = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
+    der: bytes | None = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
     writer.transport.abort()
-    return hashlib.sha256(der).hexdigest() if der else None
+    return der
 
 
 class InsideFaults:

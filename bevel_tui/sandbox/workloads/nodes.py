@@ -11,32 +11,31 @@ from decimal import Decimal
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import JsonView, KubeObject, Object, Pod
 from bevel_tui.records.text.quantities import quantity
-from bevel_tui.sandbox.clock import moment, timestamp
+from bevel_tui.sandbox.clock import moment
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.jobs import build_conditions, phase
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names
-from bevel_tui.sandbox.workloads.watch_cache import WatchCache
+from bevel_tui.sandbox.workloads.shared_state import Site
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache, build_object
 
 CAPACITY = {"cpu": "16", "memory": "64Gi", "pods": "110", "ephemeral-storage": "200Gi"}
 #: real seconds between heartbeats, because the control plane uses real time
 HEARTBEAT_SECONDS = 10.0
 
 
-def node_addresses(site: int, count: int = 3) -> list[str]:
+def node_addresses(site: int) -> list[str]:
     """The external addresses of a cluster's nodes."""
-    return [f"127.102.{site}.{number}" for number in range(1, count + 1)]
+    return [f"127.102.{site}.{number}" for number in (1, 2, 3)]
 
 
-async def create_nodes(
-    cluster_writer: ClusterWriter, cluster: str, site: int, version: str, *, kubelet_port: int = 10250
-) -> None:
+async def create_nodes(site: Site, version: str, kubelet_port: int) -> None:
     """Create three Ready nodes with names from the cluster's. Their kubelets listen on `kubelet_port`.
 
     Their external addresses are ``127.102.<site>.<n>``. Like those of load balancers they are loopback addresses, so
     that no traffic can leave the machine. The dial map leads to the listeners of their node ports.
     """
-    safe = "".join(c if c.isalnum() else "-" for c in cluster.lower()).strip("-") or "cluster"
-    for number, external in enumerate(node_addresses(site), start=1):
+    safe = "".join(c if c.isalnum() else "-" for c in site.name.lower()).strip("-") or "cluster"
+    for number, external in enumerate(node_addresses(site.number), start=1):
         name = f"{safe[:50]}-node-{number}"
         labels = {
             "kubernetes.io/hostname": name,
@@ -45,13 +44,12 @@ async def create_nodes(
             "topology.kubernetes.io/zone": f"sandbox-{number}",
             "topology.kubernetes.io/region": "sandbox",
         }
-        await cluster_writer.create(
-            {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "labels": labels}, "spec": {}}
-        )
+        node = build_object("Node", None, name, {"labels": labels}, spec={})
+        await site.cluster_writer.create(node)
         status = {
             "capacity": CAPACITY,
             "allocatable": CAPACITY,
-            "conditions": build_conditions(("Ready",), "KubeletReady", "kubelet is posting ready status", timestamp()),
+            "conditions": build_conditions(("Ready",), "KubeletReady", "kubelet is posting ready status"),
             "addresses": [
                 {"type": "Hostname", "address": name},
                 {"type": "InternalIP", "address": f"10.0.0.{number}"},
@@ -64,14 +62,10 @@ async def create_nodes(
                 "containerRuntimeVersion": "simulated://1",
                 "operatingSystem": "linux",
                 "architecture": "amd64",
-                "kernelVersion": "",
-                "machineID": "",
-                "systemUUID": "",
-                "bootID": "",
-                "kubeProxyVersion": "",
+                **dict.fromkeys(("kernelVersion", "machineID", "systemUUID", "bootID", "kubeProxyVersion"), ""),
             },
         }
-        await cluster_writer.patch("Node", None, name, {"status": status}, subresource="status")
+        await site.cluster_writer.update_status(node, **status)
 
 
 async def keep_alive(cluster_writer: ClusterWriter) -> None:
@@ -83,9 +77,7 @@ async def keep_alive(cluster_writer: ClusterWriter) -> None:
             spec = {"holderIdentity": name, "leaseDurationSeconds": 40, "renewTime": renew_time}
             with contextlib.suppress(ApiError):
                 if await cluster_writer.patch("Lease", "kube-node-lease", name, {"spec": spec}) is None:
-                    meta = {"name": name, "namespace": "kube-node-lease"}
-                    lease = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": meta, "spec": spec}
-                    await cluster_writer.create(lease)
+                    await cluster_writer.create(build_object("Lease", "kube-node-lease", name, spec=spec))
         await asyncio.sleep(HEARTBEAT_SECONDS)
 
 

@@ -13,6 +13,15 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
+_SOURCES = (("configMapRef", "ConfigMap"), ("secretRef", "Secret"))
+_KEY_SOURCES = (("configMapKeyRef", "ConfigMap"), ("secretKeyRef", "Secret"))
+#: the fields of a pod that variables can have
+_POD_FIELDS = {
+    "metadata": {"name", "namespace", "uid"},
+    "spec": {"nodeName", "serviceAccountName"},
+    "status": {"podIP"},
+}
+
 
 def _data_keys(obj: Object) -> set[str]:
     return {*(obj.get("data") or ()), *(obj.get("binaryData") or ())}
@@ -69,13 +78,13 @@ def missing_environment(view: WatchCache, pod: Object, container: Object) -> str
     created."""
     namespace = pod["metadata"]["namespace"]
     for source in container.get("envFrom") or ():
-        for field, kind in (("configMapRef", "ConfigMap"), ("secretRef", "Secret")):
+        for field, kind in _SOURCES:
             reference = source.get(field)
             if reference and not reference.get("optional") and view.get(kind, namespace, reference["name"]) is None:
                 return f'{kind.lower()} "{reference["name"]}" not found'
     for variable in container.get("env") or ():
         origin = JsonView(variable).part("valueFrom")
-        for field, kind in (("configMapKeyRef", "ConfigMap"), ("secretKeyRef", "Secret")):
+        for field, kind in _KEY_SOURCES:
             reference = origin.get(field)
             if not reference or reference.get("optional"):
                 continue
@@ -92,7 +101,7 @@ def environment(view: WatchCache, pod: Object, container: Object) -> dict[str, s
     namespace = pod["metadata"]["namespace"]
     variables: dict[str, str] = {}
     for source in container.get("envFrom") or ():
-        for field, kind in (("configMapRef", "ConfigMap"), ("secretRef", "Secret")):
+        for field, kind in _SOURCES:
             if field in source and (obj := view.get(kind, namespace, source[field]["name"])):
                 for key in _data_keys(obj):
                     variables[source.get("prefix", "") + key] = (read_value(obj, key) or b"").decode(errors="replace")
@@ -114,22 +123,13 @@ def _expand_value(value: str, variables: Mapping[str, str]) -> str:
 
 
 def _resolve_reference(view: WatchCache, pod: Object, namespace: str, origin: JsonView) -> str | None:
-    for field, kind in (("configMapKeyRef", "ConfigMap"), ("secretKeyRef", "Secret")):
+    for field, kind in _KEY_SOURCES:
         if field in origin:
             obj = view.get(kind, namespace, origin[field]["name"])
             data = read_value(obj, origin[field]["key"]) if obj else None
             return None if data is None else data.decode(errors="replace")
-    path = origin.text("fieldRef", "fieldPath")
-    if path in {
-        "metadata.name",
-        "metadata.namespace",
-        "metadata.uid",
-        "spec.nodeName",
-        "spec.serviceAccountName",
-        "status.podIP",
-    }:
-        return JsonView(pod).text(*path.split("."))
-    return None
+    part, _, field = origin.text("fieldRef", "fieldPath").partition(".")
+    return JsonView(pod).text(part, field) if field in _POD_FIELDS.get(part, ()) else None
 
 
 def files(view: WatchCache, pod: Object, container: Object) -> dict[str, bytes]:
@@ -160,6 +160,23 @@ def files(view: WatchCache, pod: Object, container: Object) -> dict[str, bytes]:
     return files_by_path
 
 
+def command_of(container: Object) -> list[str]:
+    """The command of a container with its arguments."""
+    return [*(container.get("command") or ()), *(container.get("args") or ())]
+
+
+def script_of(pod: Object) -> str:
+    """The arguments of a pod's containers as one text."""
+    return "\n".join(str(argument) for c in pod["spec"].get("containers") or () for argument in c.get("args") or ())
+
+
+def is_restored(view: WatchCache, pod: Object, claim: Object) -> bool:
+    """Whether a claim is older than the pod's StatefulSet. If it is new to the ledger, it has the data of a backup."""
+    owners = (view.get("StatefulSet", pod["metadata"]["namespace"], owner.name) for owner in KubeObject(pod).owners)
+    began = min((str(owner["metadata"]["creationTimestamp"]) for owner in owners if owner), default="")
+    return str(claim["metadata"]["creationTimestamp"]) < began
+
+
 def claim_names(pod: Object) -> list[str]:
     """Names of the PersistentVolumeClaims that a pod mounts."""
     return [
@@ -188,11 +205,3 @@ def held_elsewhere(view: WatchCache, pod: Object) -> str:
             volume = claim.spec.get("volumeName")
             return f'Multi-Attach error for volume "{volume}" Volume is already used by pod(s) {", ".join(other_pods)}'
     return ""
-
-
-def missing_account(view: WatchCache, namespace: str, name: str) -> str | None:
-    """The admission's message if a pod's ServiceAccount does not exist, so that the pod cannot be created. Otherwise
-    None."""
-    if view.get("ServiceAccount", namespace, name) is not None:
-        return None
-    return f'error looking up service account {namespace}/{name}: serviceaccount "{name}" not found'

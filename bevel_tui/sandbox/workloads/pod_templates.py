@@ -1,4 +1,4 @@
-"""What the controllers share: a queue of owners, and the creation of pods from their templates."""
+"""What the controllers of workloads share: their dependents, and the creation of pods from their templates."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ import secrets
 from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import MutableObject, Object, Pod
-from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, controlled_by, owner_reference
-from bevel_tui.sandbox.workloads.pod_requirements import missing_account
-from bevel_tui.sandbox.workloads.watch_cache import WatchCache
-from bevel_tui.sandbox.workloads.work_queue import Key, Queue
+from bevel_tui.records.objects import MutableObject, Object, Workload
+from bevel_tui.sandbox.workloads.api_writes import controlled_by, owned_by
+from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
+from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
 def template_hash(template: Object) -> str:
@@ -22,95 +22,77 @@ def template_hash(template: Object) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:10]
 
 
-async def create_pod(
-    view: WatchCache,
-    cluster_writer: ClusterWriter,
-    owner: MutableObject,
-    name: str,
-    template: Object,
-    labels: Mapping[str, str],
-    spec: Object | None = None,
-) -> MutableObject | None:
-    """Create a controller's pod. Returns None if it exists.
+class WorkloadController(Controller):
+    """A controller that also reacts to changes of its dependents and of ServiceAccounts."""
 
-    Raises ApiError(403) if the ServiceAccount is missing, like the admission of a real server.
-    """
-    meta = Pod(template).meta
-    namespace = owner["metadata"]["namespace"]
-    body = {**copy.deepcopy(dict(template["spec"])), **(spec or {})}
-    body.setdefault("restartPolicy", "Always")
-    account = body.setdefault("serviceAccountName", body.get("serviceAccount") or "default")
-    problem = missing_account(view, namespace, account)
-    if problem:
-        raise ApiError(403, "Forbidden", f'pods "{name}" is forbidden: {problem}')
-    return await cluster_writer.create(
-        {
-            "apiVersion": "v1",
-            "kind": "Pod",
-            "metadata": {
-                "name": name,
-                "namespace": namespace,
-                "labels": {**meta.mapping("labels"), **labels},
-                "annotations": dict(meta.mapping("annotations")),
-                "ownerReferences": [owner_reference(owner)],
-            },
-            "spec": body,
-        }
-    )
+    dependent = "Pod"
 
-
-def dependents(view: WatchCache, kind: str, owner: MutableObject) -> list[MutableObject]:
-    """Objects of a kind that `owner` controls."""
-    uid = owner["metadata"]["uid"]
-    candidates = view.all(kind, owner["metadata"].get("namespace"))
-    return [obj for obj in candidates if (controlled_by(obj) or {}).get("uid") == uid]
-
-
-class Controller:
-    """The common part of the controllers: a queue with owners, filled by changes of owners, dependents and
-    ServiceAccounts."""
-
-    kind: str
-    dependent: str
-
-    def __init__(self, view: WatchCache, cluster_writer: ClusterWriter) -> None:
-        self.view = view
-        self.cluster_writer = cluster_writer
-        self.queue = Queue(self.kind.lower(), self.reconcile)
+    def __init__(self, world: World, site: Site) -> None:
+        super().__init__(world, site)
         self.component = f"{self.kind.lower()}-controller"
-        view.listen([self.kind], lambda _change, _kind, obj: self._add(obj))
-        view.listen([self.dependent], self._changed)
-        view.listen(["ServiceAccount"], self._queue_neighbours)
+        self.view.listen([self.dependent], self._queue_owner)
+        self.view.listen(["ServiceAccount"], self._queue_neighbours)
 
-    def _add(self, obj: Object) -> None:
-        self.queue.add((obj["metadata"]["namespace"], obj["metadata"]["name"]))
-
-    def _changed(self, _change: str, _kind: str, obj: MutableObject) -> None:
-        owner = controlled_by(obj)
+    def _queue_owner(self, _change: str, _kind: str, dependent: MutableObject) -> None:
+        owner = controlled_by(dependent)
         if owner and owner["kind"] == self.kind:
-            self.queue.add((obj["metadata"]["namespace"], owner["name"]))
+            self._add((dependent["metadata"]["namespace"], owner["name"]))
 
     def _queue_neighbours(self, _change: str, _kind: str, changed_object: MutableObject) -> None:
         """Queue all owners in an object's namespace."""
-        for obj in self.view.all(self.kind, changed_object["metadata"]["namespace"]):
-            self._add(obj)
+        for owner in self.view.all(self.kind, changed_object["metadata"]["namespace"]):
+            self._add(object_key(owner))
 
     async def reconcile(self, key: Key) -> None:
+        owner = self.view.get(self.kind, *key)
+        if owner is not None and not owner["metadata"].get("deletionTimestamp"):
+            await self._sync(owner)
+
+    async def _sync(self, owner: MutableObject) -> None:
+        """Do the next step for a workload that is not being deleted, and update its status."""
         raise NotImplementedError
 
-    async def _create_pod(self, owner: MutableObject, labels: Mapping[str, str], spec: Object | None = None) -> bool:
-        name = f"{owner['metadata']['name'][:57]}-{secrets.token_hex(3)[:5]}"
+    def _list_dependents(self, owner: Object) -> list[MutableObject]:
+        meta = owner["metadata"]
+        candidates = self.view.all(self.dependent, meta["namespace"])
+        return [obj for obj in candidates if (reference := controlled_by(obj)) and reference["uid"] == meta["uid"]]
+
+    async def _write_status(self, owner: Object, status: Object) -> None:
+        await self.writer.status(owner, {"observedGeneration": owner["metadata"].get("generation", 1), **status})
+
+    async def _create_pod(
+        self, owner: MutableObject, labels: Mapping[str, str], name: str = "", **spec: object
+    ) -> bool:
+        """Create a pod from the owner's template. Returns False if its ServiceAccount is missing, which the admission of
+        a real server refuses. Raises ApiError for other refusals."""
+        namespace, owner_name = object_key(owner)
+        name = name or f"{owner_name[:57]}-{secrets.token_hex(3)[:5]}"
+        template = Workload(owner).template
+        body = {**copy.deepcopy(template["spec"]), **spec}
+        body.setdefault("restartPolicy", "Always")
+        account = body.setdefault("serviceAccountName", body.get("serviceAccount") or "default")
+        metadata = {
+            "labels": {**template.labels, **labels},
+            "annotations": dict(template.annotations),
+            **owned_by(owner),
+        }
         try:
-            created_pod = await create_pod(
-                self.view, self.cluster_writer, owner, name, owner["spec"]["template"], labels, spec
-            )
+            if self.view.get("ServiceAccount", namespace, account) is None:
+                problem = (
+                    f'error looking up service account {namespace}/{account}: serviceaccount "{account}" not found'
+                )
+                raise ApiError(403, "Forbidden", f'pods "{name}" is forbidden: {problem}')
+            if await self.writer.create(build_object("Pod", namespace, name, metadata, spec=body)):
+                self._report_creation(owner, name)
         except ApiError as error:
-            self.cluster_writer.event(
-                owner, "Warning", "FailedCreate", f"Error creating: {error.message}", self.component
-            )
+            self._report_creation(owner, name, error.message)
             if error.status == 403 and "service account" in error.message:
                 return False
             raise
-        if created_pod:
-            self.cluster_writer.event(owner, "Normal", "SuccessfulCreate", f"Created pod: {name}", self.component)
         return True
+
+    def _report_creation(self, owner: MutableObject, pod_name: str, error: str | None = None) -> None:
+        if error is None:
+            self._record_event(owner, "Normal", "SuccessfulCreate", f"Created pod: {pod_name}")
+        else:
+            self._record_event(owner, "Warning", "FailedCreate", f"Error creating: {error}")

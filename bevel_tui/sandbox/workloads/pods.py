@@ -17,7 +17,7 @@ from bevel_tui.sandbox.workloads.jobs import phase
 from bevel_tui.sandbox.workloads.nodes import find_node
 from bevel_tui.sandbox.workloads.pod_requirements import held_elsewhere, missing_volume
 from bevel_tui.sandbox.workloads.shared_state import Site, World
-from bevel_tui.tasks import stop_tasks
+from bevel_tui.tasks import gather_or_stop, stop_tasks
 
 log = logging.getLogger(__name__)
 
@@ -136,8 +136,6 @@ class PodRun:
             await self._run_containers()
         except ApiError as error:
             log.warning("pod %s/%s: %s", self.namespace, self.name, error)
-        except asyncio.CancelledError:
-            raise
         except Exception:
             log.exception("pod %s/%s", self.namespace, self.name)
 
@@ -158,9 +156,7 @@ class PodRun:
         if not self.pod["spec"].get("nodeName") and self.scheduler:
             await self.world.clock.sleep(SCHEDULE_SECONDS)
             while (trouble := self.world.active_faults.at("schedule", self.site.name, self.pod)) is not None:
-                self.event("Warning", "FailedScheduling", trouble.message, "default-scheduler")
-                self._set_condition("PodScheduled", False, trouble.reason, trouble.message)
-                await self.publish()
+                await self._report_unscheduled(trouble.reason, trouble.message)
                 await self.world.clock.sleep(RETRY_SECONDS)
             last_reason = ""
 
@@ -175,16 +171,10 @@ class PodRun:
                 node, last_reason = await view.until(["PersistentVolumeClaim", "Node", "Pod"], answer)
                 if node:
                     break
-                self.event("Warning", "FailedScheduling", last_reason, "default-scheduler")
-                self._set_condition("PodScheduled", False, "Unschedulable", last_reason)
-                await self.publish()
+                await self._report_unscheduled("Unschedulable", last_reason)
             await self.site.cluster_writer.bind(self.pod, node)
-            self.event(
-                "Normal",
-                "Scheduled",
-                f"Successfully assigned {self.namespace}/{self.name} to {node}",
-                "default-scheduler",
-            )
+            message = f"Successfully assigned {self.namespace}/{self.name} to {node}"
+            self.event("Normal", "Scheduled", message, "default-scheduler")
 
         def bound() -> MutableObject | None:
             scheduled_pod = view.get("Pod", self.namespace, self.name)
@@ -193,6 +183,11 @@ class PodRun:
         self.pod = await view.until(["Pod"], bound)
         self._set_condition("PodScheduled", True)
 
+    async def _report_unscheduled(self, reason: str, message: str) -> None:
+        self.event("Warning", "FailedScheduling", message, "default-scheduler")
+        self._set_condition("PodScheduled", False, reason, message)
+        await self.publish()
+
     async def _mount_volumes(self) -> None:
         view = self.site.view
         delay = MOUNT_SECONDS
@@ -200,33 +195,14 @@ class PodRun:
             self.event("Warning", trouble.reason, trouble.words(self.pod))
             await self.world.clock.sleep(RETRY_SECONDS if trouble.reason == "FailedCreatePodSandBox" else delay)
             delay = min(delay * 2, MOUNT_LIMIT)
-        await self._wait_for_volumes()
-        last_problem = ""
-
-        def settled() -> str | None:
-            """ "ok" if all volumes can be mounted, or the error message if it has changed."""
-            problem = missing_volume(view, self.pod)
-            return "ok" if problem is None else problem if problem != last_problem else None
-
-        while (answer := await view.until(["ConfigMap", "Secret"], settled)) != "ok":
-            last_problem = answer
-            self.event("Warning", "FailedMount", answer)
-
-    async def _wait_for_volumes(self) -> None:
-        """Wait while a pod on another node uses a volume that only one node may use [kubernetes:
-        attachdetach/reconciler]."""
-        view, last_problem = self.site.view, ""
-
-        def free() -> str | None:
-            problem = held_elsewhere(view, self.pod)
-            return "ok" if not problem else problem if problem != last_problem else None
-
-        while (answer := await view.until(["Pod"], free)) != "ok":
-            last_problem = answer
-            self.event("Warning", "FailedAttachVolume", answer, "attachdetach-controller")
+        # a pod on another node may use a volume that only one node may use [kubernetes: attachdetach/reconciler]
+        async for problem in view.follow_problem(["Pod"], lambda: held_elsewhere(view, self.pod)):
+            self.event("Warning", "FailedAttachVolume", problem, "attachdetach-controller")
+        async for problem in view.follow_problem(["ConfigMap", "Secret"], lambda: missing_volume(view, self.pod)):
+            self.event("Warning", "FailedMount", problem)
 
     async def _run_containers(self) -> None:
-        results = await asyncio.gather(*(c.run() for c in self.main))
+        results = await gather_or_stop(*(c.run() for c in self.main))
         self._phase = "Succeeded" if all(results) else "Failed"
         await self.publish()
 
@@ -240,20 +216,16 @@ class PodRun:
     async def publish(self) -> None:
         """Write the pod's current status."""
         async with self._writing:
-            running = [c for c in self.main if c.started]
-            ended = all(c.finished for c in self.main) and self.main
-            if self._phase == "Pending" and running:
+            if self._phase == "Pending" and any(c.started for c in self.main):
                 self._phase = "Running"
-            ready = bool(self.main) and all(c.ready for c in self.main) and not ended
+            unready = " ".join(c.name for c in self.main if not c.ready)
+            ready = not unready and not all(c.finished for c in self.main)
             if self._phase in {"Succeeded", "Failed"}:
                 readiness_reason = ("PodCompleted" if self._phase == "Succeeded" else "PodFailed", "")
+            elif ready:
+                readiness_reason = ("", "")
             else:
-                unready = [c.name for c in self.main if not c.ready]
-                readiness_reason = (
-                    ("", "")
-                    if ready
-                    else ("ContainersNotReady", f"containers with unready status: [{' '.join(unready)}]")
-                )
+                readiness_reason = ("ContainersNotReady", f"containers with unready status: [{unready}]")
             if "PodScheduled" in self.conditions and self.conditions["PodScheduled"]["status"] == "True":
                 self._set_condition("ContainersReady", ready, *readiness_reason)
                 self._set_condition("Ready", ready, *readiness_reason)

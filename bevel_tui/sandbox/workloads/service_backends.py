@@ -7,6 +7,7 @@ import base64
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
+from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.services import target_port
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
@@ -66,27 +67,21 @@ def of_pod(world: World, site: Site, pod: Object, port: int) -> Component | None
         return None
     # containers of unknown charts answer plain HTTP on their declared ports
     declared = {p.get("containerPort") for c in pod["spec"].get("containers") or () for p in c.get("ports") or ()}
-    return Component(site, pod, None, ServedPort(port, "http")) if port in declared or not declared else None
+    return Component(site, pod, ServedPort(port, "http")) if port in declared or not declared else None
 
 
 def _with_certificate(
     world: World, site: Site, pod: Object, part: ContainerBehaviourMatch, serves: ServedPort
 ) -> Component:
     if serves.tls is None:
-        return Component(site, pod, part, serves)
+        return Component(site, pod, serves)
     name, certificate, key = serves.tls
     # a server reads its certificate only at its start
     data = world.identities_shown.get(str(pod["metadata"].get("uid")), {}).get(part.fill(name))
     if data is None:
         data = dict(site.view.read("Secret", pod["metadata"]["namespace"], part.fill(name)).data)
-    return Component(
-        site,
-        pod,
-        part,
-        serves,
-        base64.b64decode(data[certificate]) if certificate in data else None,
-        base64.b64decode(data[key]) if key in data else None,
-    )
+    pair = (base64.b64decode(data[field]) if field in data else None for field in (certificate, key))
+    return Component(site, pod, serves, *pair)
 
 
 def split_service(host: str, namespace: str) -> tuple[str, str, str | None]:
@@ -108,8 +103,6 @@ def in_cluster(world: World, site: Site, host: str, port: int, namespace: str = 
     if pod is None:
         return component_behind(world, site, service_namespace, service, port)
     pod_object = site.view.get("Pod", service_namespace, pod)
-    from bevel_tui.sandbox.workloads.jobs import is_ready
-
     component = of_pod(world, site, pod_object, port) if pod_object and is_ready(pod_object) else None
     if component is None:
         raise Unreachable("no such host" if pod_object is None else "connect: connection refused")

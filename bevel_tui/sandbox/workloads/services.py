@@ -2,23 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Sequence
 
 from bevel_tui.records.objects import JsonView, KubeService, MutableObject, Object, Pod
 from bevel_tui.records.text import address_names
-from bevel_tui.sandbox.clock import Clock
-from bevel_tui.sandbox.workloads.active_faults import FaultEffect
-from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, owner_reference
+from bevel_tui.sandbox.workloads.api_writes import owned_by
+from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
-from bevel_tui.sandbox.workloads.watch_cache import WatchCache
-from bevel_tui.sandbox.workloads.work_queue import Key, Queue
+from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.sandbox.workloads.watch_cache import WatchCache, build_object
 
 LB_SECONDS = 1.5
 #: seconds between retries after the provider refused an address
 RETRY_SECONDS = 10.0
 #: the zone with the host names of load balancers, which contain their addresses; the test that labels the nodes adds it
 BALANCER_ZONE = "elb.example.net"
-FindFault = Callable[[MutableObject], FaultEffect | None]
 
 
 def selected_pods(view: WatchCache, service: Object) -> list[MutableObject]:
@@ -48,26 +46,22 @@ def target_port(port: Object, pod: Object) -> int | None:
     return None
 
 
-class Endpoints:
+class Endpoints(Controller):
     """The endpoint controllers. They write one EndpointSlice and the older Endpoints per Service with a selector."""
 
-    def __init__(self, view: WatchCache, cluster_writer: ClusterWriter) -> None:
-        self.view = view
-        self.cluster_writer = cluster_writer
-        self.queue = Queue("endpoints", self.reconcile)
+    kind, component = "Service", "endpoint-controller"
+
+    def __init__(self, world: World, site: Site) -> None:
+        super().__init__(world, site)
         self._known: dict[Key, object] = {}
-        view.listen(["Service"], lambda _change, _kind, obj: self._add(obj))
-        view.listen(["Pod"], self._pod)
+        self.view.listen(["Pod"], self._queue_services)
 
-    def _add(self, obj: Object) -> None:
-        self.queue.add((obj["metadata"]["namespace"], obj["metadata"]["name"]))
-
-    def _pod(self, _change: str, _kind: str, pod: MutableObject) -> None:
+    def _queue_services(self, _change: str, _kind: str, pod: MutableObject) -> None:
         labels = Pod(pod).labels
         for service in self.view.all("Service", pod["metadata"]["namespace"]):
             selector = service["spec"].get("selector")
             if selector and selector.items() <= labels.items():
-                self._add(service)
+                self._add(object_key(service))
 
     async def reconcile(self, key: Key) -> None:
         """Write the endpoints of one Service."""
@@ -96,10 +90,8 @@ class Endpoints:
         await self._write_endpoints(service, pods, ports)
         self._known[key] = state
 
-    async def _write_slice(
-        self, service: MutableObject, pods: list[MutableObject], ports: list[dict[str, object]]
-    ) -> None:
-        namespace, name = service["metadata"]["namespace"], service["metadata"]["name"]
+    async def _write_slice(self, service: Object, pods: list[MutableObject], ports: Sequence[Object]) -> None:
+        namespace, name = object_key(service)
         always = bool(service["spec"].get("publishNotReadyAddresses"))
         endpoints = [
             {
@@ -121,28 +113,14 @@ class Endpoints:
                 "kubernetes.io/service-name": name,
                 "endpointslice.kubernetes.io/managed-by": "endpointslice-controller.k8s.io",
             }
-            created_slice = await self.cluster_writer.create(
-                {
-                    "apiVersion": "discovery.k8s.io/v1",
-                    "kind": "EndpointSlice",
-                    "metadata": {
-                        "name": slice_name,
-                        "namespace": namespace,
-                        "labels": labels,
-                        "ownerReferences": [owner_reference(service)],
-                    },
-                    "addressType": "IPv4",
-                    **body,
-                }
-            )
-            if created_slice:
+            metadata = {"labels": labels, **owned_by(service)}
+            new_slice = build_object("EndpointSlice", namespace, slice_name, metadata, addressType="IPv4")
+            if await self.writer.create(new_slice | body):
                 return
-        await self.cluster_writer.patch("EndpointSlice", namespace, slice_name, body)
+        await self.writer.patch("EndpointSlice", namespace, slice_name, body)
 
-    async def _write_endpoints(
-        self, service: MutableObject, pods: list[MutableObject], ports: list[dict[str, object]]
-    ) -> None:
-        namespace, name = service["metadata"]["namespace"], service["metadata"]["name"]
+    async def _write_endpoints(self, service: Object, pods: list[MutableObject], ports: Sequence[Object]) -> None:
+        namespace, name = object_key(service)
         always = bool(service["spec"].get("publishNotReadyAddresses"))
         lists: dict[str, list[dict[str, object]]] = {"addresses": [], "notReadyAddresses": []}
         for pod in pods:
@@ -154,19 +132,8 @@ class Endpoints:
             lists["addresses" if is_ready(pod) or always else "notReadyAddresses"].append(entry)
         subset = {key: value for key, value in lists.items() if value}
         subsets = [{**subset, "ports": ports}] if subset and ports else []
-        if await self.cluster_writer.patch("Endpoints", namespace, name, {"subsets": subsets}) is None:
-            await self.cluster_writer.create(
-                {
-                    "apiVersion": "v1",
-                    "kind": "Endpoints",
-                    "metadata": {
-                        "name": name,
-                        "namespace": namespace,
-                        "ownerReferences": [owner_reference(service)],
-                    },
-                    "subsets": subsets,
-                }
-            )
+        if await self.writer.patch("Endpoints", namespace, name, {"subsets": subsets}) is None:
+            await self.writer.create(build_object("Endpoints", namespace, name, owned_by(service), subsets=subsets))
 
 
 def _build_target_reference(pod: Object) -> dict[str, object]:
@@ -174,34 +141,18 @@ def _build_target_reference(pod: Object) -> dict[str, object]:
     return {"kind": "Pod", "namespace": meta["namespace"], "name": meta["name"], "uid": meta["uid"]}
 
 
-class LoadBalancers:
+class LoadBalancers(Controller):
     """A cloud's load balancer controller. Every Service of that type gets ``127.101.<cluster>.<n>`` after a delay.
 
     These are loopback addresses, so that no traffic can leave the machine. The dial map leads to their listeners.
     If the nodes have the label of EKS, the Service only shows a host name.
     """
 
-    def __init__(
-        self,
-        view: WatchCache,
-        cluster_writer: ClusterWriter,
-        clock: Clock,
-        number: int,
-        *,
-        trouble: FindFault | None = None,
-    ) -> None:
-        self.view = view
-        self.cluster_writer = cluster_writer
-        self.clock = clock
-        self.number = number
-        self._trouble = trouble
-        self.queue = Queue("service", self.reconcile)
-        self._due: dict[str, float] = {}
-        view.listen(["Service"], self._handle_change)
+    kind, component = "Service", "service-controller"
 
-    def _handle_change(self, change: str, _kind: str, service: MutableObject) -> None:
-        if change != "DELETED" and service["spec"].get("type") == "LoadBalancer":
-            self.queue.add((service["metadata"]["namespace"], service["metadata"]["name"]))
+    def __init__(self, world: World, site: Site) -> None:
+        super().__init__(world, site)
+        self._due: dict[str, float] = {}
 
     async def reconcile(self, key: Key) -> None:
         """Assign an address to one Service after the delay."""
@@ -211,33 +162,26 @@ class LoadBalancers:
         uid = service["metadata"]["uid"]
         if uid not in self._due:
             self._due[uid] = self.clock.now() + LB_SECONDS
-            self.cluster_writer.event(
-                service, "Normal", "EnsuringLoadBalancer", "Ensuring load balancer", "service-controller"
-            )
+            self._record_event(service, "Normal", "EnsuringLoadBalancer", "Ensuring load balancer")
         wait = self._due[uid] - self.clock.now()
         if wait > 0:
-            self.queue.add_later(key, wait / self.clock.speed + 0.005)
+            self._add_later(key, wait / self.clock.speed + 0.005)
             return
-        trouble = self._trouble(service) if self._trouble else None
-        if trouble is not None:
-            self.cluster_writer.event(service, "Warning", trouble.reason, trouble.words(service), "service-controller")
-            self.queue.add_later(key, RETRY_SECONDS / self.clock.speed)
+        if trouble := self.world.active_faults.at("balance", self.site.name, service):
+            self._record_event(service, "Warning", trouble.reason, trouble.words(service))
+            self._add_later(key, RETRY_SECONDS / self.clock.speed)
             return
         address = self._choose_free_address()
         ingress = {"ip": address, "ipMode": "VIP"}
         if any("eks.amazonaws.com/nodegroup" in node.labels for node in self.view.read_all("Node")):
             ingress = {"hostname": address_names.make_domain(address, BALANCER_ZONE)}
-        await self.cluster_writer.patch(
-            "Service", *key, {"status": {"loadBalancer": {"ingress": [ingress]}}}, subresource="status"
-        )
-        self.cluster_writer.event(
-            service, "Normal", "EnsuredLoadBalancer", "Ensured load balancer", "service-controller"
-        )
+        await self.writer.update_status(service, loadBalancer={"ingress": [ingress]})
+        self._record_event(service, "Normal", "EnsuredLoadBalancer", "Ensured load balancer")
 
     def _choose_free_address(self) -> str:
         taken_addresses = {a for s in self.view.all("Service") for a in balancer_addresses(s)}
         for number in range(1, 255):
-            address = f"127.101.{self.number}.{number}"
+            address = f"127.101.{self.site.number}.{number}"
             if address not in taken_addresses:
                 return address
         raise RuntimeError("no load balancer address is left")

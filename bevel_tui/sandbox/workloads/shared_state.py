@@ -5,8 +5,9 @@ from __future__ import annotations
 
 import asyncio
 import fnmatch
+import json
 import logging
-from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, Protocol, TypeVar, cast
 
@@ -14,11 +15,13 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.clock import Clock
+from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
 from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.sandbox.workloads.active_faults import ActiveFaults
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
-from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue, ContainerBehaviourMatch
+from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
+from bevel_tui.tasks import stop_tasks
 
 L = TypeVar("L")
 
@@ -37,6 +40,10 @@ class BackgroundTasks:
         task = asyncio.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._done)
+
+    async def stop(self) -> None:
+        """End all tasks."""
+        await stop_tasks(*self._tasks)
 
     def _done(self, task: asyncio.Task[object]) -> None:
         self._tasks.discard(task)
@@ -75,7 +82,6 @@ class Component:
 
     site: Site
     pod: Object
-    part: ContainerBehaviourMatch | None
     serves: ServedPort
     certificate: bytes | None = None
     key: bytes | None = None
@@ -88,8 +94,6 @@ class Component:
     def verify(self, host: str, trust: bytes) -> str | None:
         """Verify the component's certificate for `host` with the PEM in `trust`. Returns Go's error message, or None
         if it is valid."""
-        from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
-
         if not self.tls or self.certificate is None:
             return "tls: first record does not look like a TLS handshake"
         if not signed_by(self.certificate, trust):
@@ -109,6 +113,16 @@ class HttpAnswer:
     body: bytes = b""
     content_type: str = "text/plain"
     seconds: float = 0.0
+
+    @property
+    def text(self) -> str:
+        """The body as text."""
+        return self.body.decode(errors="replace")
+
+
+def answer_json(document: object, status: int = 200, seconds: float = 0.0) -> HttpAnswer:
+    """An HTTP answer with a JSON document."""
+    return HttpAnswer(status, json.dumps(document).encode(), "application/json", seconds)
 
 
 #: (world, component, method, path, body) -> the answer
@@ -207,6 +221,18 @@ class World:
         if kind not in self.ledgers:
             self.ledgers[kind] = kind()
         return cast("L", self.ledgers[kind])
+
+    def list_pods(self) -> Iterator[tuple[Site, MutableObject]]:
+        """The pods of all clusters."""
+        return ((site, pod) for site in self.sites.values() for pod in site.view.all("Pod"))
+
+    def read_mounts(self, pod: Object) -> Mapping[str, bytes]:
+        """The files that a pod's servers read at their start, by path."""
+        return self.mounted.get(pod["metadata"]["uid"], {})
+
+    def find_container(self, cluster: str, namespace: str, pod: str, name: str) -> RunningContainer | None:
+        """A container of a pod that the kubelet runs."""
+        return next((run for run in self.running.get((cluster, namespace, pod), ()) if run.name == name), None)
 
     def pullable(self, image: str) -> bool:
         """Whether an image can be pulled."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Coroutine, Sequence
+from collections.abc import Sequence
 from urllib.parse import quote
 
 from aiohttp import web
@@ -23,7 +23,7 @@ from bevel_tui.sandbox.workloads.shared_state import LogSink, Site, World
 from bevel_tui.sandbox.workloads.statefulsets import StatefulSets
 from bevel_tui.sandbox.workloads.volumes import Volumes
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
-from bevel_tui.tasks import stop_tasks
+from bevel_tui.tasks import gather_all, stop_tasks
 
 
 def log_sink(client: KubeClient) -> LogSink:
@@ -32,17 +32,11 @@ def log_sink(client: KubeClient) -> LogSink:
     async def send(namespace: str, pod: str, container: str, lines: Sequence[str], *, restart: bool, end: bool) -> None:
         path = f"/bevel-tui/logs/{quote(namespace)}/{quote(pod)}/{quote(container)}"
         query = {"end": "true"} if end else None
+        method, body = "PUT" if restart else "POST", "\n".join(lines).encode()
         with contextlib.suppress(ApiError):
             # a node keeps its logs while the API server is away
             await insist(
-                lambda: client.request(
-                    "PUT" if restart else "POST",
-                    path,
-                    body="\n".join(lines).encode(),
-                    query=query,
-                    content_type="text/plain",
-                    raw=True,
-                )
+                lambda: client.request(method, path, body=body, query=query, content_type="text/plain", raw=True)
             )
 
     return send
@@ -72,37 +66,15 @@ class Simulator:
         self.world.sites[site.name] = site
         version = str((await site.client.version()).get("gitVersion", ""))
         port = await self._kubelets.start(node_addresses(site.number)) if self._kubelets else 10250
-        troubles = self.world.active_faults
-        volumes = Volumes(
-            site.view,
-            site.cluster_writer,
-            self.world.clock,
-            binder=self.controllers,
-            trouble=lambda claim: troubles.at("provision", site.name, claim),
-        )
-        nodes = create_nodes(site.cluster_writer, site.name, site.number, version, kubelet_port=port)
-        await asyncio.gather(nodes, volumes.prepare())
-        balancers = LoadBalancers(
-            site.view,
-            site.cluster_writer,
-            self.world.clock,
-            site.number,
-            trouble=lambda service: troubles.at("balance", site.name, service),
-        )
-        self._start_tasks(volumes.queue.run(), balancers.queue.run(), site.cluster_writer.write_events())
-        if self.controllers:
-            jobs = Jobs(site.view, site.cluster_writer, self.world.clock)
-            other_controllers = [
-                kind(site.view, site.cluster_writer)
-                for kind in (StatefulSets, Deployments, ReplicaSets, DaemonSets, Endpoints)
-            ]
-            self._start_tasks(jobs.queue.run(), *(controller.queue.run() for controller in other_controllers))
-        else:
-            self._start_tasks(keep_alive(site.cluster_writer))
+        volumes = Volumes(self.world, site, binder=self.controllers)
+        await gather_all([create_nodes(site, version, port), volumes.prepare()])
+        kinds = (Jobs, StatefulSets, Deployments, ReplicaSets, DaemonSets, Endpoints) if self.controllers else ()
+        work = [volumes.run(), LoadBalancers(self.world, site).run(), site.cluster_writer.write_events()]
+        work += [kind(self.world, site).run() for kind in kinds]
+        if not self.controllers:
+            work.append(keep_alive(site.cluster_writer))
+        self._tasks = [asyncio.create_task(part) for part in work]
         self._kubelet = Kubelet(self.world, site, scheduler=self.controllers)
-
-    def _start_tasks(self, *work: Coroutine[object, object, None]) -> None:
-        self._tasks += [asyncio.create_task(coroutine) for coroutine in work]
 
     async def stop(self) -> None:
         """Stop all parts. The cluster's objects are kept."""

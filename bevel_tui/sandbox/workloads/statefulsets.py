@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import copy
-
-from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
-from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, owner_reference
+from bevel_tui.records.objects import MutableObject, Object, Pod, Workload
+from bevel_tui.sandbox.workloads.api_writes import owned_by
+from bevel_tui.sandbox.workloads.controller import object_key
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
-from bevel_tui.sandbox.workloads.pod_templates import Controller, create_pod, dependents, template_hash
-from bevel_tui.sandbox.workloads.watch_cache import WatchCache
-from bevel_tui.sandbox.workloads.work_queue import Key
+from bevel_tui.sandbox.workloads.pod_templates import WorkloadController, template_hash
+from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 REVISION = "controller-revision-hash"
 
@@ -19,32 +17,26 @@ def _revision_of(pod: Object) -> str | None:
     return Pod(pod).labels.get(REVISION)
 
 
-class StatefulSets(Controller):
+class StatefulSets(WorkloadController):
     """One cluster's StatefulSet controller."""
 
     kind = "StatefulSet"
-    dependent = "Pod"
 
-    def __init__(self, view: WatchCache, cluster_writer: ClusterWriter) -> None:
-        super().__init__(view, cluster_writer)
-        view.listen(["PersistentVolumeClaim"], self._claim)
+    def __init__(self, world: World, site: Site) -> None:
+        super().__init__(world, site)
+        self.view.listen(["PersistentVolumeClaim"], self._claim)
 
     def _claim(self, change: str, _kind: str, claim: MutableObject) -> None:
         if change == "DELETED":  # a pod may have waited for it to go
             self._queue_neighbours(change, "", claim)
 
-    async def reconcile(self, key: Key) -> None:
-        """Do the next step for one StatefulSet and update its status."""
-        owner = self.view.get("StatefulSet", *key)
-        if owner is None or owner["metadata"].get("deletionTimestamp"):
-            return
-        namespace, name = key
+    async def _sync(self, owner: MutableObject) -> None:
+        namespace, name = object_key(owner)
         spec = owner["spec"]
         wanted_replicas = spec.get("replicas", 1)
         update = f"{name}-{template_hash(spec['template'])}"
         await self._adopt_pods(owner)
-        pods = self._find_pods(owner)
-        await self._run_pass(owner, pods, wanted_replicas, update)
+        await self._run_pass(owner, wanted_replicas, update)
         pods = self._find_pods(owner)
         current_set = self.view.get("StatefulSet", namespace, name) or owner
         updated = [p for p in pods.values() if _revision_of(p) == update]
@@ -53,50 +45,43 @@ class StatefulSets(Controller):
         rolling = Workload(owner).spec.text("updateStrategy", "type") != "OnDelete"
         if rolling and len(updated) == len(pods) == wanted_replicas and len(ready_pods) == wanted_replicas:
             current = update
-        await self.cluster_writer.status(
-            current_set,
-            {
-                "observedGeneration": owner["metadata"].get("generation", 1),
-                "replicas": len(pods),
-                "readyReplicas": len(ready_pods),
-                "availableReplicas": len(ready_pods),
-                "currentReplicas": sum(_revision_of(p) == current for p in pods.values()),
-                "updatedReplicas": len(updated),
-                "currentRevision": current,
-                "updateRevision": update,
-                "collisionCount": 0,
-            },
-        )
+        status = {
+            "replicas": len(pods),
+            "readyReplicas": len(ready_pods),
+            "availableReplicas": len(ready_pods),
+            "currentReplicas": sum(_revision_of(p) == current for p in pods.values()),
+            "updatedReplicas": len(updated),
+            "currentRevision": current,
+            "updateRevision": update,
+            "collisionCount": 0,
+        }
+        await self._write_status(owner, status)
 
     async def _adopt_pods(self, owner: MutableObject) -> None:
         """Become the owner of the pods that a StatefulSet of the same name has left behind."""
-        namespace = owner["metadata"]["namespace"]
+        namespace, name = object_key(owner)
         for number in range(owner["spec"].get("replicas", 1)):
-            name = f"{owner['metadata']['name']}-{number}"
-            pod = self.view.get("Pod", namespace, name)
+            pod = self.view.get("Pod", namespace, f"{name}-{number}")
             if pod is not None and not pod["metadata"].get("ownerReferences"):
-                await self.cluster_writer.patch(
-                    "Pod", namespace, name, {"metadata": {"ownerReferences": [owner_reference(owner)]}}
-                )
+                await self.writer.update(pod, metadata=owned_by(owner))
 
     def _find_pods(self, owner: MutableObject) -> dict[int, MutableObject]:
-        pods = {pod["metadata"]["name"].rpartition("-")[2]: pod for pod in dependents(self.view, "Pod", owner)}
+        pods = {pod["metadata"]["name"].rpartition("-")[2]: pod for pod in self._list_dependents(owner)}
         return {int(number): pod for number, pod in pods.items() if number.isdigit()}
 
-    async def _run_pass(
-        self, owner: MutableObject, pods: dict[int, MutableObject], wanted_replicas: int, update: str
-    ) -> None:
+    async def _run_pass(self, owner: MutableObject, wanted_replicas: int, update: str) -> None:
         """Run one pass with the steps of [kubernetes: pkg/controller/statefulset/stateful_set_control.go,
         updateStatefulSet].
 
         With OrderedReady, a pod that is not ready ends the pass, whatever its template. A pod that never became ready
         is therefore not replaced after a change of the template until a user deletes it.
         """
+        pods = self._find_pods(owner)
         ordered = owner["spec"].get("podManagementPolicy", "OrderedReady") == "OrderedReady"
         for number in range(wanted_replicas):
             pod = pods.get(number)
             if pod is not None and phase(pod) in {"Failed", "Succeeded"}:
-                await self.cluster_writer.delete(pod)
+                await self.writer.delete(pod)
             elif pod is None and not await self._create_replica(owner, number, update):
                 return
             elif pod is not None and is_ready(pod):
@@ -104,10 +89,7 @@ class StatefulSets(Controller):
             if ordered:
                 return
         for number in sorted((n for n in pods if n >= wanted_replicas), reverse=True):
-            await self.cluster_writer.delete(pods[number])
-            self._record_event(
-                owner, "SuccessfulDelete", f"delete Pod {pods[number]['metadata']['name']} in StatefulSet"
-            )
+            await self._delete_replica(owner, pods[number])
             if ordered:
                 return
         strategy = Workload(owner).spec.part("updateStrategy")
@@ -115,68 +97,45 @@ class StatefulSets(Controller):
             return
         partition = strategy.number("rollingUpdate", "partition")
         for number in sorted((n for n in pods if partition <= n < wanted_replicas), reverse=True):
-            if self._is_outdated(pods[number], update):
-                await self.cluster_writer.delete(pods[number])
-                self._record_event(
-                    owner, "SuccessfulDelete", f"delete Pod {pods[number]['metadata']['name']} in StatefulSet"
-                )
+            if _revision_of(pods[number]) != update and not Pod(pods[number]).is_being_deleted:
+                await self._delete_replica(owner, pods[number])
                 return
             if not is_ready(pods[number]):
                 return
 
-    def _is_outdated(self, pod: MutableObject, update: str) -> bool:
-        return _revision_of(pod) != update and not Pod(pod).is_being_deleted
+    async def _delete_replica(self, owner: MutableObject, pod: Object) -> None:
+        await self.writer.delete(pod)
+        message = f"delete Pod {pod['metadata']['name']} in StatefulSet {owner['metadata']['name']} successful"
+        self._record_event(owner, "Normal", "SuccessfulDelete", message)
 
-    def _record_event(self, owner: MutableObject, reason: str, message: str) -> None:
-        self.cluster_writer.event(
-            owner, "Normal", reason, f"{message} {owner['metadata']['name']} successful", self.component
-        )
+    def _report_creation(self, owner: MutableObject, pod_name: str, error: str | None = None) -> None:
+        action = f"create Pod {pod_name} in StatefulSet {owner['metadata']['name']}"
+        if error is None:
+            self._record_event(owner, "Normal", "SuccessfulCreate", f"{action} successful")
+        else:
+            self._record_event(owner, "Warning", "FailedCreate", f"{action} failed error: {error}")
 
     async def _create_replica(self, owner: MutableObject, number: int, update: str) -> bool:
         name = f"{owner['metadata']['name']}-{number}"
         namespace = owner["metadata"]["namespace"]
-        volumes = [
-            v
-            for v in owner["spec"]["template"]["spec"].get("volumes") or ()
-            if v["name"] not in {t["metadata"]["name"] for t in owner["spec"].get("volumeClaimTemplates") or ()}
-        ]
-        for template in owner["spec"].get("volumeClaimTemplates") or ():
-            claim = f"{template['metadata']['name']}-{name}"
-            volumes.append({"name": template["metadata"]["name"], "persistentVolumeClaim": {"claimName": claim}})
-            existing_claim = self.view.get("PersistentVolumeClaim", namespace, claim)
-            if existing_claim is not None and existing_claim["metadata"].get("deletionTimestamp"):
-                message = f"create Pod {name} in StatefulSet {owner['metadata']['name']} failed error: pvc {claim} is being deleted"
-                self.cluster_writer.event(owner, "Warning", "FailedCreate", message, self.component)
+        workload = Workload(owner)
+        claimed = {template.name for template in workload.claim_templates}
+        volumes = [volume.json for volume in workload.pod_spec.volumes if volume["name"] not in claimed]
+        for template in workload.claim_templates:
+            claim = f"{template.name}-{name}"
+            volumes.append({"name": template.name, "persistentVolumeClaim": {"claimName": claim}})
+            existing_claim = self.view.read("PersistentVolumeClaim", namespace, claim)
+            if existing_claim.is_being_deleted:
+                self._report_creation(owner, name, f"pvc {claim} is being deleted")
                 return False
-            if existing_claim is None:
-                await self.cluster_writer.create(
-                    {
-                        "apiVersion": "v1",
-                        "kind": "PersistentVolumeClaim",
-                        "metadata": {
-                            "name": claim,
-                            "namespace": namespace,
-                            "labels": {**Workload(owner).match_labels, **KubeObject(template).labels},
-                        },
-                        "spec": {"volumeMode": "Filesystem", **copy.deepcopy(template["spec"])},
-                    }
-                )
+            if not existing_claim:
+                metadata = {"labels": {**workload.match_labels, **template.labels}}
+                spec = {"volumeMode": "Filesystem", **template["spec"]}
+                await self.writer.create(build_object("PersistentVolumeClaim", namespace, claim, metadata, spec=spec))
         labels = {
             REVISION: update,
             "statefulset.kubernetes.io/pod-name": name,
             "apps.kubernetes.io/pod-index": str(number),
         }
-        spec = {"hostname": name, "subdomain": owner["spec"].get("serviceName", ""), "volumes": volumes}
-        try:
-            created_pod = await create_pod(
-                self.view, self.cluster_writer, owner, name, owner["spec"]["template"], labels, spec
-            )
-        except ApiError as error:
-            message = f"create Pod {name} in StatefulSet {owner['metadata']['name']} failed error: {error.message}"
-            self.cluster_writer.event(owner, "Warning", "FailedCreate", message, self.component)
-            if error.status == 403 and "service account" in error.message:
-                return False
-            raise
-        if created_pod:
-            self._record_event(owner, "SuccessfulCreate", f"create Pod {name} in StatefulSet")
-        return True
+        subdomain = owner["spec"].get("serviceName", "")
+        return await self._create_pod(owner, labels, name, hostname=name, subdomain=subdomain, volumes=volumes)

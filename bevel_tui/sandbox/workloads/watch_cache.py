@@ -9,14 +9,14 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping
 from typing import TypeVar
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.tasks import stop_tasks
+from bevel_tui.tasks import gather_or_stop, stop_tasks
 
 Listener = Callable[[str, str, MutableObject], None]
 T = TypeVar("T")
@@ -53,7 +53,8 @@ ROUTES: Mapping[str, str] = {
 API_VERSIONS: Mapping[str, str] = {
     **CORE,
     **ROUTES,
-    "Endpoints": "v1",
+    **dict.fromkeys(("Endpoints", "Event", "Binding", "ResourceQuota", "LimitRange"), "v1"),
+    "ValidatingWebhookConfiguration": "admissionregistration.k8s.io/v1",
     "Lease": "coordination.k8s.io/v1",
 }
 
@@ -66,6 +67,14 @@ _FIELDS = {"Secret": WITHOUT_HELM_RECORDS}
 def object_ref(kind: str, namespace: str | None, name: str) -> ObjectRef:
     """The reference of an object whose kind the sandbox watches."""
     return ObjectRef(API_VERSIONS[kind], kind, name, namespace)
+
+
+def build_object(
+    kind: str, namespace: str | None, name: str, metadata: Object | None = None, **fields: object
+) -> MutableObject:
+    """A new object of a kind that the sandbox knows. `metadata` has further fields, such as labels."""
+    place = {"name": name, "namespace": namespace} if namespace else {"name": name}
+    return {"apiVersion": API_VERSIONS[kind], "kind": kind, "metadata": place | dict(metadata or ()), **fields}
 
 
 def _resource_version(obj: Object) -> int:
@@ -121,6 +130,16 @@ class WatchCache:
                     self._waiters[kind].discard(waiter)
         return answer
 
+    async def follow_problem(self, kinds: Iterable[str], find_problem: Callable[[], str | None]) -> AsyncIterator[str]:
+        """Yield a problem, and each other one that follows from a change of `kinds`, until there is none."""
+
+        def has_changed() -> bool:
+            return find_problem() != problem
+
+        while problem := find_problem():
+            yield problem
+            await self.until(kinds, has_changed)
+
     def listen(self, kinds: Iterable[str], listener: Listener) -> None:
         """Call ``listener(change, kind, object)`` for every existing object and every change."""
         for kind in kinds:
@@ -171,7 +190,7 @@ class WatchCache:
         """Open the watches. Returns when every kind has been listed once."""
         ready = [self._follow(kind, version) for kind, version in CORE.items()]
         self.listen(["CustomResourceDefinition"], self._route_kinds)
-        await asyncio.gather(*ready)
+        await gather_or_stop(*ready)
 
     async def stop(self) -> None:
         """End all watches."""

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, matches_selector
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.apiserver.kinds import Kind
-from bevel_tui.sandbox.apiserver.selectors import label_map
 from bevel_tui.sandbox.apiserver.store import Store
 
 _GROUP = "admissionregistration.k8s.io"
@@ -45,8 +44,8 @@ def _find_matching_webhooks(store: Store, kind: Kind, obj: MutableObject, operat
     for plural in _PLURALS:
         for config in sorted(map(KubeObject, store.collection(plural).all(None)), key=lambda config: config.name):
             for hook in config.parts("webhooks"):
-                matches_object = label_map(hook.get("objectSelector"))(labels)
-                if not matches_object or (around is not None and not label_map(hook.get("namespaceSelector"))(around)):
+                is_outside = around is not None and not matches_selector(hook.part("namespaceSelector"), around)
+                if is_outside or not matches_selector(hook.part("objectSelector"), labels):
                     continue
                 if any(_rule_matches(rule, kind, operation) for rule in hook.get("rules") or ()):
                     yield hook

@@ -9,22 +9,14 @@ from __future__ import annotations
 import base64
 from collections.abc import Callable, Iterable
 
-from bevel_tui.records.objects import (
-    JsonView,
-    KubeObject,
-    MutableObject,
-    Object,
-    Workload,
-    get_mutable,
-)
-from bevel_tui.sandbox.apiserver.admission.object_names import wrong
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Workload, get_mutable
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import (
     fill_pod,
     pod_template_spec,
     quality_of_service,
     set_missing,
 )
-from bevel_tui.sandbox.apiserver.errors import ApiRefusal, Cause, invalid
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, invalid, wrong
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.schema import Type
 
@@ -39,16 +31,14 @@ def fill_defaults(kind: Kind, obj: MutableObject, old: MutableObject | None) -> 
     set_missing(obj, **_MEMBERS.get(kind.resource, {}))
     if kind.resource in _SPECS:
         set_missing(obj.setdefault("spec", {}), **_SPECS[kind.resource])
+    if kind.resource in _SPEC_RULES:
+        _SPEC_RULES[kind.resource](obj.setdefault("spec", {}))
     if kind.resource in _RULES:
         _RULES[kind.resource](obj)
     if kind.resource == "jobs.batch":
         _job_identity(obj, old)
-    if old is None:
-        initial = _INITIAL_STATUS.get(kind.resource)
-        if initial is not None:
-            obj["status"] = initial(obj)
-        elif kind.has_status and kind.resource in _EMPTY_STATUS:
-            obj["status"] = {}
+    if old is None and kind.resource in _INITIAL_STATUS:
+        obj["status"] = _INITIAL_STATUS[kind.resource](obj)
 
 
 def _schema_defaults(value: object, type_: Type) -> None:
@@ -90,15 +80,13 @@ def _fill_strategy(spec: MutableObject, field: str, **rolling_update: object) ->
         set_missing(spec[field]["rollingUpdate"], **rolling_update)
 
 
-def _fill_deployment(obj: MutableObject) -> None:
-    spec = obj.setdefault("spec", {})
+def _fill_deployment(spec: MutableObject) -> None:
     set_missing(spec, replicas=1, revisionHistoryLimit=10, progressDeadlineSeconds=600)
     _fill_strategy(spec, "strategy", maxSurge="25%", maxUnavailable="25%")
     _fill_template(spec)
 
 
-def _stateful_set(obj: MutableObject) -> None:
-    spec = obj.setdefault("spec", {})
+def _fill_stateful_set(spec: MutableObject) -> None:
     set_missing(spec, replicas=1, revisionHistoryLimit=10, podManagementPolicy="OrderedReady")
     _fill_strategy(spec, "updateStrategy", partition=0)
     set_missing(spec, persistentVolumeClaimRetentionPolicy={}, serviceName="")
@@ -109,20 +97,13 @@ def _stateful_set(obj: MutableObject) -> None:
     _fill_template(spec)
 
 
-def _daemon_set(obj: MutableObject) -> None:
-    spec = obj.setdefault("spec", {})
+def _fill_daemon_set(spec: MutableObject) -> None:
     set_missing(spec, revisionHistoryLimit=10)
     _fill_strategy(spec, "updateStrategy", maxSurge=0, maxUnavailable=1)
     _fill_template(spec)
 
 
-def _replica_set(obj: MutableObject) -> None:
-    spec = obj.setdefault("spec", {})
-    set_missing(spec, replicas=1)
-    _fill_template(spec)
-
-
-def _job_spec(spec: MutableObject) -> None:
+def _fill_job(spec: MutableObject) -> None:
     if spec.get("completions") is None and spec.get("parallelism") is None:
         spec["completions"] = 1
     set_missing(
@@ -145,10 +126,6 @@ def _template_keeping_policy(spec: MutableObject) -> None:
     _fill_template(spec)
     if restart_policy is None:
         pod.pop("restartPolicy", None)
-
-
-def _fill_job(obj: MutableObject) -> None:
-    _job_spec(obj.setdefault("spec", {}))
 
 
 def _job_identity(obj: MutableObject, old: MutableObject | None) -> None:
@@ -176,8 +153,7 @@ def _job_identity(obj: MutableObject, old: MutableObject | None) -> None:
     set_missing(spec, selector={"matchLabels": {"batch.kubernetes.io/controller-uid": uid}})
 
 
-def _cron_job(obj: MutableObject) -> None:
-    spec = obj.setdefault("spec", {})
+def _fill_cron_job(spec: MutableObject) -> None:
     set_missing(spec, concurrencyPolicy="Allow", suspend=False, successfulJobsHistoryLimit=3, failedJobsHistoryLimit=1)
     inner = spec.setdefault("jobTemplate", {}).setdefault("spec", {})
     _template_keeping_policy(inner)
@@ -222,18 +198,15 @@ def _fill_namespace(obj: MutableObject) -> None:
 def _fill_binding(obj: MutableObject) -> None:
     set_missing(obj.setdefault("roleRef", {}), apiGroup="rbac.authorization.k8s.io")
     for subject in obj.get("subjects") or ():
-        group = "" if subject.get("kind") == "ServiceAccount" else "rbac.authorization.k8s.io"
-        if group:
-            set_missing(subject, apiGroup=group)
+        if subject.get("kind") != "ServiceAccount":
+            set_missing(subject, apiGroup="rbac.authorization.k8s.io")
 
 
-def _network_policy(obj: MutableObject) -> None:
-    spec = obj.setdefault("spec", {})
+def _fill_network_policy(spec: MutableObject) -> None:
     set_missing(spec, policyTypes=["Ingress", "Egress"] if spec.get("egress") else ["Ingress"])
 
 
-def _fill_definition(obj: MutableObject) -> None:
-    spec = obj.setdefault("spec", {})
+def _fill_definition(spec: MutableObject) -> None:
     names = spec.setdefault("names", {})
     set_missing(names, singular=str(names.get("kind", "")).lower(), listKind=f"{names.get('kind', '')}List")
     set_missing(spec, conversion={"strategy": "None"})
@@ -257,28 +230,31 @@ _SPECS: dict[str, dict[str, object]] = {
     "persistentvolumeclaims": {"volumeMode": "Filesystem"},
     "persistentvolumes": {"volumeMode": "Filesystem", "persistentVolumeReclaimPolicy": "Retain"},
     "horizontalpodautoscalers.autoscaling": {"minReplicas": 1},
+    "replicasets.apps": {"replicas": 1},
 }
 #: resource -> constant values in the object itself
 _MEMBERS: dict[str, dict[str, object]] = {
     "storageclasses.storage.k8s.io": {"reclaimPolicy": "Delete", "volumeBindingMode": "Immediate"},
     "priorityclasses.scheduling.k8s.io": {"preemptionPolicy": "PreemptLowerPriority"},
 }
+_SPEC_RULES: dict[str, Callable[[MutableObject], None]] = {
+    "deployments.apps": _fill_deployment,
+    "statefulsets.apps": _fill_stateful_set,
+    "daemonsets.apps": _fill_daemon_set,
+    "replicasets.apps": _fill_template,
+    "jobs.batch": _fill_job,
+    "cronjobs.batch": _fill_cron_job,
+    "networkpolicies.networking.k8s.io": _fill_network_policy,
+    "customresourcedefinitions.apiextensions.k8s.io": _fill_definition,
+}
 _RULES: dict[str, Callable[[MutableObject], None]] = {
     "pods": fill_pod,
-    "deployments.apps": _fill_deployment,
-    "statefulsets.apps": _stateful_set,
-    "daemonsets.apps": _daemon_set,
-    "replicasets.apps": _replica_set,
-    "jobs.batch": _fill_job,
-    "cronjobs.batch": _cron_job,
     "services": _fill_service,
     "secrets": _fill_secret,
     "namespaces": _fill_namespace,
     "limitranges": _limit_range,
     "rolebindings.rbac.authorization.k8s.io": _fill_binding,
     "clusterrolebindings.rbac.authorization.k8s.io": _fill_binding,
-    "networkpolicies.networking.k8s.io": _network_policy,
-    "customresourcedefinitions.apiextensions.k8s.io": _fill_definition,
 }
 _INITIAL_STATUS: dict[str, Callable[[MutableObject], MutableObject]] = {
     "pods": lambda obj: {"phase": "Pending", "qosClass": quality_of_service(obj)},
@@ -293,7 +269,7 @@ _INITIAL_STATUS: dict[str, Callable[[MutableObject], MutableObject]] = {
     "persistentvolumes": lambda _: {"phase": "Pending"},
     "services": lambda _: {"loadBalancer": {}},
     "ingresses.networking.k8s.io": lambda _: {"loadBalancer": {}},
-    "deployments.apps": lambda _: {},
+    **dict.fromkeys(("deployments.apps", "jobs.batch", "cronjobs.batch", "resourcequotas"), lambda _: {}),
     "statefulsets.apps": lambda _: {"availableReplicas": 0, "replicas": 0},
     "daemonsets.apps": lambda _: {
         "currentNumberScheduled": 0,
@@ -303,15 +279,13 @@ _INITIAL_STATUS: dict[str, Callable[[MutableObject], MutableObject]] = {
     },
     "replicasets.apps": lambda _: {"replicas": 0},
 }
-_EMPTY_STATUS = {"jobs.batch", "cronjobs.batch", "resourcequotas"}
 
 
 NODE_PORTS = range(30000, 32768)
+_OUT_OF_RANGE = "provided port is not in the valid range. The range of valid ports is 30000-32767"
 
 
-def allocate_addresses(
-    kind: Kind, service: MutableObject, old: MutableObject | None, services: Iterable[MutableObject]
-) -> None:
+def allocate_addresses(service: MutableObject, old: MutableObject | None, services: Iterable[MutableObject]) -> None:
     """Allocate a Service's cluster address (10.96.0.0/16) and node ports. Raises Refusal(422) if a requested one is taken or out of
     range."""
     spec = service["spec"]
@@ -325,12 +299,12 @@ def allocate_addresses(
     if old_address and not spec.get("clusterIP"):
         spec["clusterIP"] = old_address
     if old_address and old_address != spec["clusterIP"] and old_spec.get("type") != "ExternalName":
-        raise invalid("Service", "", service["metadata"]["name"], [wrong("spec.clusterIPs[0]", [spec["clusterIP"]], "may not change once set")])  # fmt: skip
+        raise _refuse_value(service, "spec.clusterIPs[0]", [spec["clusterIP"]], "may not change once set")
     if not spec.get("clusterIP"):
         taken_addresses = {s["spec"].get("clusterIP") for s in other_services}
         spec["clusterIP"] = _choose_address(taken_addresses, service["metadata"]["uid"])
     spec["clusterIPs"] = [spec["clusterIP"]]
-    _node_ports(kind, service, old_spec, other_services)
+    _allocate_node_ports(service, old_spec, other_services)
 
 
 def _choose_address(taken_addresses: set[object], uid: str) -> str:
@@ -343,7 +317,7 @@ def _choose_address(taken_addresses: set[object], uid: str) -> str:
     raise AssertionError("65,000 Services")
 
 
-def _node_ports(kind: Kind, service: MutableObject, old_spec: Object, other_services: list[MutableObject]) -> None:
+def _allocate_node_ports(service: MutableObject, old_spec: Object, other_services: list[MutableObject]) -> None:
     spec = service["spec"]
     needs_node_ports = spec["type"] == "NodePort" or (
         spec["type"] == "LoadBalancer" and spec.get("allocateLoadBalancerNodePorts", True)
@@ -360,10 +334,9 @@ def _node_ports(kind: Kind, service: MutableObject, old_spec: Object, other_serv
         number = port.get("nodePort") or earlier.get((port.get("port"), port.get("protocol")))
         if number:
             if number not in NODE_PORTS:
-                raise _out_of_range(kind, service, n, number)
+                raise _refuse_value(service, f"spec.ports[{n}].nodePort", number, _OUT_OF_RANGE)
             if number in taken_ports:
-                cause = Cause("FieldValueInvalid", f"Invalid value: {number}: provided port is already allocated", f"spec.ports[{n}].nodePort")  # fmt: skip
-                raise invalid("Service", "", service["metadata"]["name"], [cause])
+                raise _refuse_value(service, f"spec.ports[{n}].nodePort", number, "provided port is already allocated")
             port["nodePort"] = number
             taken_ports.add(number)
     start = int(service["metadata"]["uid"].replace("-", "")[-8:], 16)
@@ -374,7 +347,5 @@ def _node_ports(kind: Kind, service: MutableObject, old_spec: Object, other_serv
             taken_ports.add(port["nodePort"])
 
 
-def _out_of_range(kind: Kind, obj: MutableObject, n: int, port: int) -> ApiRefusal:
-    """The refusal of a node port outside 30000-32767."""
-    text = "provided port is not in the valid range. The range of valid ports is 30000-32767"
-    return invalid(kind.kind, kind.group, obj["metadata"]["name"], [wrong(f"spec.ports[{n}].nodePort", port, text)])
+def _refuse_value(service: Object, field: str, value: object, why: str) -> ApiRefusal:
+    return invalid("Service", "", service["metadata"]["name"], [wrong(field, value, why)])

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
-from bevel_tui.sandbox.apiserver.admission.object_names import wrong
-from bevel_tui.sandbox.apiserver.errors import Cause
+from bevel_tui.sandbox.apiserver.admission.pod_defaults import list_containers
+from bevel_tui.sandbox.apiserver.errors import Cause, not_allowed, wrong
+from bevel_tui.sandbox.apiserver.store import copy_tree
 
 
 def forbidden_changes(resource: str, old: MutableObject, new: MutableObject) -> list[Cause]:
@@ -34,8 +34,7 @@ def _stateful_set_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     if _spec_without(old, allowed) == _spec_without(new, allowed):
         return []
     quoted_fields = _STATEFUL.replace(", ", "', '").replace(" and ", "' and '")
-    text = f"Forbidden: updates to statefulset spec for fields other than '{quoted_fields}' are forbidden"
-    return [Cause("FieldValueForbidden", text, "spec")]
+    return [not_allowed("spec", f"updates to statefulset spec for fields other than '{quoted_fields}' are forbidden")]
 
 
 def _data_change(old: MutableObject, new: MutableObject) -> list[Cause]:
@@ -43,15 +42,8 @@ def _data_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     if old.get("kind") == "Secret":
         causes += _check_unchanged("type", old, new)
     if old.get("immutable"):
-        for part in ("data", "binaryData"):
-            if old.get(part) != new.get(part):
-                causes.append(
-                    Cause("FieldValueForbidden", "Forbidden: field is immutable when `immutable` is set", part)
-                )
-        if not new.get("immutable"):
-            causes.append(
-                Cause("FieldValueForbidden", "Forbidden: field is immutable when `immutable` is set", "immutable")
-            )
+        fields = [field for field in ("data", "binaryData", "immutable") if old.get(field) != new.get(field)]
+        causes += [not_allowed(field, "field is immutable when `immutable` is set") for field in fields]
     return causes
 
 
@@ -65,32 +57,27 @@ def _claim_change(old: MutableObject, new: MutableObject) -> list[Cause]:
         new_spec.pop("storageClassName", None)
     if old_spec == new_spec and (not old_volume or old_volume == new_volume):
         return []
-    text = "Forbidden: spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims"
-    return [Cause("FieldValueForbidden", text, "spec")]
+    text = "spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims"
+    return [not_allowed("spec", text)]
 
 
 def _storage_class_change(old: MutableObject, new: MutableObject) -> list[Cause]:
-    causes = []
-    for field in ("parameters", "provisioner", "reclaimPolicy", "volumeBindingMode"):
-        if old.get(field) != new.get(field):
-            causes.append(Cause("FieldValueForbidden", f"Forbidden: updates to {field} are forbidden.", field))
-    return causes
+    fields = ("parameters", "provisioner", "reclaimPolicy", "volumeBindingMode")
+    return [
+        not_allowed(field, f"updates to {field} are forbidden.") for field in fields if old.get(field) != new.get(field)
+    ]
 
 
 def _role_ref_fixed(old: MutableObject, new: MutableObject) -> list[Cause]:
-    return (
-        []
-        if old.get("roleRef") == new.get("roleRef")
-        else [wrong("roleRef", new.get("roleRef"), "cannot change roleRef")]
-    )
+    role = new.get("roleRef")
+    return [] if old.get("roleRef") == role else [wrong("roleRef", role, "cannot change roleRef")]
 
 
 def _pod_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     def rest(obj: MutableObject) -> object:
-        spec = json.loads(json.dumps(KubeObject(obj).spec.json))
-        for group in ("containers", "initContainers"):
-            for container in spec.get(group) or ():
-                container.pop("image", None)
+        spec = copy_tree(KubeObject(obj).spec.json)
+        for container in list_containers(spec):
+            container.pop("image", None)
         for key in ("activeDeadlineSeconds", "tolerations", "terminationGracePeriodSeconds", "nodeName"):
             spec.pop(key, None)
         return spec
@@ -98,12 +85,12 @@ def _pod_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     if rest(old) == rest(new):
         return []
     text = (
-        "Forbidden: pod updates may not change fields other than "
+        "pod updates may not change fields other than "
         "`spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` "
         "(only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 "
         "if it was previously negative)"
     )
-    return [Cause("FieldValueForbidden", text, "spec")]
+    return [not_allowed("spec", text)]
 
 
 #: fields that never change

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 from bevel_tui.records.objects import JsonView, Object
-from bevel_tui.sandbox.apiserver.errors import Cause
+from bevel_tui.sandbox.apiserver.errors import Cause, required, too_long, wrong
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
 _LABEL = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?"
@@ -48,28 +47,9 @@ _FINALIZERS = {"kubernetes", "orphan", "foregroundDeletion"}
 _PATH_NAMES = {"roles", "rolebindings", "clusterroles", "clusterrolebindings"}
 
 
-def required(field: str, text: str = "Required value") -> Cause:
-    return Cause("FieldValueRequired", text, field)
-
-
-def wrong(field: str, value: object, why: str) -> Cause:
-    return Cause("FieldValueInvalid", f"Invalid value: {_format_go_value(value)}: {why}", field)
-
-
-def unsupported(field: str, value: object, allowed: Iterable[str]) -> Cause:
-    allowed_list = ", ".join(f'"{a}"' for a in allowed)
-    return Cause("FieldValueNotSupported", f'Unsupported value: "{value}": supported values: {allowed_list}', field)
-
-
-def _format_go_value(value: object) -> str:
-    return (
-        json.dumps(value) if isinstance(value, str | int | float | bool) else json.dumps(value, separators=(",", ":"))
-    )
-
-
 def _check_name(kind: Kind, name: str) -> list[Cause]:
     if not name:
-        return [required("metadata.name", "Required value: name or generateName is required")]
+        return [required("metadata.name", "name or generateName is required")]
     if kind.plural in _PATH_NAMES:
         if name in {".", ".."} or "/" in name or "%" in name:
             return [wrong("metadata.name", name, "may not contain '/' or '%', or be '.' or '..'")]
@@ -88,7 +68,7 @@ def check_metadata(kind: Kind, metadata: Object) -> list[Cause]:
     for key in annotations:
         causes += _check_qualified_name(key.lower(), "metadata.annotations", shown=key)
     if sum(len(key) + len(value) for key, value in annotations.items()) > 256 * 1024:
-        causes.append(Cause("FieldValueTooLong", "Too long: may not be more than 262144 bytes", "metadata.annotations"))
+        causes.append(too_long("metadata.annotations", "262144 bytes"))
     for n, finalizer in enumerate(meta.texts("finalizers")):
         causes += _check_qualified_name(finalizer, "metadata.finalizers")
         if "/" not in finalizer and finalizer not in _FINALIZERS:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.records.objects import MutableObject, Pod, get_mutable
+from bevel_tui.records.objects import MutableObject, Object, Pod, get_mutable
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.store import Store
 
@@ -12,6 +12,11 @@ def set_missing(target: MutableObject, **values: object) -> None:
     for key, value in values.items():
         if target.get(key) is None:
             target[key] = value
+
+
+def list_containers(spec: Object) -> list[MutableObject]:
+    """The init containers and the containers of a pod's spec, for changes in place."""
+    return [*(spec.get("initContainers") or ()), *(spec.get("containers") or ())]
 
 
 def _fill_probe(probe: MutableObject | None) -> None:
@@ -68,7 +73,7 @@ def pod_template_spec(spec: MutableObject) -> None:
         set_missing(spec, serviceAccount=spec["serviceAccountName"])
     elif spec.get("serviceAccount"):
         set_missing(spec, serviceAccountName=spec["serviceAccount"])
-    for container in [*(spec.get("initContainers") or ()), *(spec.get("containers") or ())]:
+    for container in list_containers(spec):
         _fill_container(container)
     for volume in spec.get("volumes") or ():
         if len(volume) <= 1:
@@ -88,7 +93,7 @@ def fill_pod(obj: MutableObject) -> None:
     spec = obj.setdefault("spec", {})
     pod_template_spec(spec)
     # a missing request equals the limit, in pods but not in templates
-    for container in [*(spec.get("initContainers") or ()), *(spec.get("containers") or ())]:
+    for container in list_containers(spec):
         resources = container["resources"]
         for name, limit in get_mutable(resources, "limits").items():
             resources.setdefault("requests", {}).setdefault(name, limit)
@@ -96,16 +101,9 @@ def fill_pod(obj: MutableObject) -> None:
         spec, serviceAccountName="default", enableServiceLinks=True, preemptionPolicy="PreemptLowerPriority", priority=0
     )
     set_missing(spec, serviceAccount=spec["serviceAccountName"])
-    if spec.get("tolerations") is None:
-        spec["tolerations"] = [
-            {
-                "key": f"node.kubernetes.io/{node_condition}",
-                "operator": "Exists",
-                "effect": "NoExecute",
-                "tolerationSeconds": 300,
-            }
-            for node_condition in ("not-ready", "unreachable")
-        ]
+    toleration = {"operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 300}
+    keys = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+    set_missing(spec, tolerations=[{"key": key, **toleration} for key in keys])
 
 
 def quality_of_service(obj: MutableObject) -> str:

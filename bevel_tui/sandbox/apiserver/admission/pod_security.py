@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, PodSpec
+from bevel_tui.sandbox.apiserver.admission.pod_defaults import list_containers
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.store import Store
 
@@ -116,6 +117,14 @@ def _describe_names(noun: str, names: list[str]) -> str:
     return f"{noun}{'' if len(names) == 1 else 's'} {_quote_names(names)}"
 
 
+def _name_setters(spec: MutableObject, is_forbidden: Callable[[JsonView], bool]) -> str:
+    """Those with a forbidden security context, as in messages: ``pod and container "a"``. Empty if there are none."""
+    setters = ["pod"] if is_forbidden(_pod_context(spec)) else []
+    if names := [name for name, context in _security_contexts(spec) if is_forbidden(context)]:
+        setters.append(_describe_names("container", names))
+    return " and ".join(setters)
+
+
 # ---------------------------------------------------------------- baseline
 
 
@@ -140,7 +149,7 @@ def _host_paths(spec: MutableObject) -> Violation | None:
 def _host_ports(spec: MutableObject) -> Violation | None:
     ports_by_container = {
         container["name"]: [port["hostPort"] for port in container.get("ports") or () if port.get("hostPort")]
-        for container in [*(spec.get("initContainers") or ()), *(spec.get("containers") or ())]
+        for container in list_containers(spec)
     }
     names = [name for name, ports in ports_by_container.items() if ports]
     ports = sorted({str(port) for each in ports_by_container.values() for port in each})
@@ -150,18 +159,18 @@ def _host_ports(spec: MutableObject) -> Violation | None:
 
 def _check_privileged(spec: MutableObject) -> Violation | None:
     names = [name for name, context in _security_contexts(spec) if context.get("privileged")]
-    return (
-        ("privileged", f"{_describe_names('container', names)} must not set securityContext.privileged=true")
-        if names
-        else None
-    )
+    details = f"{_describe_names('container', names)} must not set securityContext.privileged=true"
+    return ("privileged", details) if names else None
 
 
 def _check_seccomp(spec: MutableObject) -> Violation | None:
-    return _set_badly(
-        spec, "seccompProfile", "must not set securityContext.seccompProfile.type to",
-        lambda context: context.part("seccompProfile").get("type", "RuntimeDefault"), _SECCOMP,
-    )  # fmt: skip
+    def read_type(context: JsonView) -> str:
+        return str(context.part("seccompProfile").get("type", "RuntimeDefault"))
+
+    setters = _name_setters(spec, lambda context: read_type(context) not in _SECCOMP)
+    types = {read_type(_pod_context(spec)), *(read_type(context) for _, context in _security_contexts(spec))}
+    details = f"{setters} must not set securityContext.seccompProfile.type to {_quote_names(sorted(types - _SECCOMP))}"
+    return ("seccompProfile", details) if setters else None
 
 
 def _check_sysctls(spec: MutableObject) -> Violation | None:
@@ -187,15 +196,14 @@ def _all_dropped(spec: MutableObject) -> Violation | None:
         if more := set(context.texts("capabilities", "add")) - {"NET_BIND_SERVICE"}:
             adding.append(name)
             added |= more
-    messages = (
-        [f'{_describe_names("container", keeping_containers)} must set securityContext.capabilities.drop=["ALL"]']
-        if keeping_containers
-        else []
-    )
-    if adding:
+    messages = []
+    if keeping_containers:
         messages.append(
-            f"{_describe_names('container', adding)} must not include {_quote_names(sorted(added))} in securityContext.capabilities.add"
+            f'{_describe_names("container", keeping_containers)} must set securityContext.capabilities.drop=["ALL"]'
         )
+    if adding:
+        capabilities = f"{_quote_names(sorted(added))} in securityContext.capabilities.add"
+        messages.append(f"{_describe_names('container', adding)} must not include {capabilities}")
     return ("unrestricted capabilities", "; ".join(messages)) if messages else None
 
 
@@ -207,24 +215,18 @@ def _volume_types(spec: MutableObject) -> Violation | None:
 
 
 def _not_root(spec: MutableObject) -> Violation | None:
-    pod_setting = _pod_context(spec).get("runAsNonRoot")
-    setters = ["pod"] if pod_setting is False else []
-    root_containers = [name for name, context in _security_contexts(spec) if context.get("runAsNonRoot") is False]
-    setters += [_describe_names("container", root_containers)] if root_containers else []
-    if setters:
-        return "runAsNonRoot != true", f"{' and '.join(setters)} must not set securityContext.runAsNonRoot=false"
-    silent = [
-        name for name, context in _security_contexts(spec) if context.get("runAsNonRoot") is None and not pod_setting
-    ]
+    if setters := _name_setters(spec, lambda context: context.get("runAsNonRoot") is False):
+        return "runAsNonRoot != true", f"{setters} must not set securityContext.runAsNonRoot=false"
+    if _pod_context(spec).get("runAsNonRoot"):
+        return None
+    silent = [name for name, context in _security_contexts(spec) if context.get("runAsNonRoot") is None]
     details = f"pod or {_describe_names('container', silent)} must set securityContext.runAsNonRoot=true"
     return ("runAsNonRoot != true", details) if silent else None
 
 
 def _user_zero(spec: MutableObject) -> Violation | None:
-    setters = ["pod"] if _pod_context(spec).get("runAsUser") == 0 else []
-    names = [name for name, context in _security_contexts(spec) if context.get("runAsUser") == 0]
-    setters += [_describe_names("container", names)] if names else []
-    return ("runAsUser=0", f"{' and '.join(setters)} must not set runAsUser=0") if setters else None
+    setters = _name_setters(spec, lambda context: context.get("runAsUser") == 0)
+    return ("runAsUser=0", f"{setters} must not set runAsUser=0") if setters else None
 
 
 def _seccomp_set(spec: MutableObject) -> Violation | None:
@@ -234,15 +236,3 @@ def _seccomp_set(spec: MutableObject) -> Violation | None:
     silent = [name for name, context in _security_contexts(spec) if not context.get("seccompProfile")]
     details = f'pod or {_describe_names("container", silent)} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"'
     return ("seccompProfile", details) if silent else None
-
-
-def _set_badly(
-    spec: MutableObject, reason: str, requirement: str, value: Callable[[JsonView], str], allowed: frozenset[str]
-) -> Violation | None:
-    """The violation if the pod or its containers set a forbidden value. None if all values are allowed."""
-    pod_value = value(_pod_context(spec))
-    container_values = {name: value(context) for name, context in _security_contexts(spec)}
-    names = [name for name, used_value in container_values.items() if used_value not in allowed]
-    setters = (["pod"] if pod_value not in allowed else []) + ([_describe_names("container", names)] if names else [])
-    values = sorted({used_value for used_value in (pod_value, *container_values.values()) if used_value not in allowed})
-    return (reason, f"{' and '.join(setters)} {requirement} {_quote_names(values)}") if setters else None

@@ -8,16 +8,9 @@ from collections.abc import Iterable, Mapping
 from decimal import Decimal
 from operator import gt, lt
 
-from bevel_tui.records.objects import (
-    ContainerSpec,
-    JsonView,
-    KubeObject,
-    MutableObject,
-    Object,
-    Pod,
-    get_mutable,
-)
+from bevel_tui.records.objects import ContainerSpec, JsonView, KubeObject, MutableObject, Object, Pod, get_mutable
 from bevel_tui.records.text.quantities import FACTORS, quantity
+from bevel_tui.sandbox.apiserver.admission.pod_defaults import list_containers
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
@@ -168,7 +161,7 @@ def apply_limits(store: Store, pod: MutableObject) -> None:
         if limit.get("type") == "Pod":
             _check_bounds(pod, limit, _sum_resources(Pod(pod).pod_spec.containers))
         elif limit.get("type") == "Container":
-            for container in [*(pod["spec"].get("initContainers") or ()), *pod["spec"]["containers"]]:
+            for container in list_containers(pod["spec"]):
                 resources = container.setdefault("resources", {})
                 for part, field in (("limits", "default"), ("requests", "defaultRequest")):
                     for name, value in limit.mapping(field).items():

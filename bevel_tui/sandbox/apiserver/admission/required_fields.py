@@ -6,25 +6,10 @@ import json
 import re
 from collections.abc import Callable
 
-from bevel_tui.records.objects import (
-    ContainerSpec,
-    JsonView,
-    KubeObject,
-    Object,
-    Workload,
-)
+from bevel_tui.records.objects import ContainerSpec, JsonView, KubeObject, Object, Workload, matches_selector
 from bevel_tui.records.text.quantities import quantity
-from bevel_tui.sandbox.apiserver import selectors
-from bevel_tui.sandbox.apiserver.admission.object_names import (
-    DNS_LABEL,
-    LABEL_TEXT,
-    check_labels,
-    check_pattern,
-    required,
-    unsupported,
-    wrong,
-)
-from bevel_tui.sandbox.apiserver.errors import Cause
+from bevel_tui.sandbox.apiserver.admission.object_names import DNS_LABEL, LABEL_TEXT, check_labels, check_pattern
+from bevel_tui.sandbox.apiserver.errors import Cause, required, too_long, unsupported, wrong
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
 _CONFIG_KEY = re.compile(r"[-._a-zA-Z0-9]+")
@@ -43,7 +28,7 @@ def _check_workload(obj: KubeObject) -> list[Cause]:
     selector = obj.spec.part("selector")
     if not selector:
         causes.append(required("spec.selector"))
-    if not selector or not selectors.label_map(selector)(template.labels):
+    if not selector or not matches_selector(selector, template.labels):
         labels = template.meta.value("labels")  # the message tells null from an empty map
         causes.append(wrong("spec.template.metadata.labels", labels, "`selector` does not match template `labels`"))
     causes += check_labels(template.labels, "spec.template.labels")
@@ -72,7 +57,7 @@ def _job_spec(spec: JsonView, field: str) -> list[Cause]:
     causes = _not_negative(spec, field, "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit")
     policy = pod.get("restartPolicy")
     if policy in {None, "Always"}:
-        text = 'Required value: valid values: "OnFailure", "Never"'
+        text = 'valid values: "OnFailure", "Never"'
         causes.append(required(f"{field}.template.spec.restartPolicy", text))
         return causes + pod_spec({**pod, "restartPolicy": None}, f"{field}.template.spec")
     return causes + pod_spec(pod, f"{field}.template.spec")
@@ -91,14 +76,7 @@ def pod_spec(spec: Object, field: str) -> list[Cause]:
         causes.append(required(f"{field}.containers"))
     volumes: set[str] = set()
     for n, volume in enumerate(spec.get("volumes") or ()):
-        place, name = f"{field}.volumes[{n}].name", volume.get("name") or ""
-        if not name:
-            causes.append(required(place))
-        elif name in volumes:
-            causes.append(Cause("FieldValueDuplicate", f'Duplicate value: "{name}"', place))
-        else:
-            causes += check_pattern(place, name, DNS_LABEL, 63, LABEL_TEXT)
-        volumes.add(name)
+        causes += _check_new_name(f"{field}.volumes[{n}].name", volume.get("name") or "", volumes)
         for source, key in (("configMap", "name"), ("secret", "secretName")):
             if volume.get(source) is not None and not volume[source].get(key):
                 causes.append(required(f"{field}.volumes[{n}].{source}.{key}"))
@@ -107,18 +85,22 @@ def pod_spec(spec: Object, field: str) -> list[Cause]:
     for group in ("initContainers", "containers"):
         for n, container in enumerate(spec.get(group) or ()):
             place = f"{field}.{group}[{n}]"
-            name = container.get("name") or ""
-            if not name:
-                causes.append(required(f"{place}.name"))
-            elif name in names:
-                causes.append(Cause("FieldValueDuplicate", f'Duplicate value: "{name}"', f"{place}.name"))
-            else:
-                causes += check_pattern(f"{place}.name", name, DNS_LABEL, 63, LABEL_TEXT)
-            names.add(name)
+            causes += _check_new_name(f"{place}.name", container.get("name") or "", names)
             causes += _check_container(ContainerSpec(container), place, volumes)
     if policy not in {None, "Always", "OnFailure", "Never"}:
         causes.append(unsupported(f"{field}.restartPolicy", policy, ["Always", "OnFailure", "Never"]))
     return causes
+
+
+def _check_new_name(field: str, name: str, known_names: set[str]) -> list[Cause]:
+    """The problems with the name of a volume or container, which is then known."""
+    is_duplicate = name in known_names
+    known_names.add(name)
+    if not name:
+        return [required(field)]
+    if is_duplicate:
+        return [Cause("FieldValueDuplicate", f'Duplicate value: "{name}"', field)]
+    return check_pattern(field, name, DNS_LABEL, 63, LABEL_TEXT)
 
 
 def _check_mounts(container: ContainerSpec, place: str, volumes: set[str]) -> list[Cause]:
@@ -155,13 +137,8 @@ def _check_container(container: ContainerSpec, place: str, volumes: set[str]) ->
         if not env.get("name"):
             causes.append(required(f"{place}.env[{n}].name"))
         elif not _ENV_NAME.fullmatch(env["name"]):
-            causes.append(
-                wrong(
-                    f"{place}.env[{n}].name",
-                    env["name"],
-                    "a valid environment variable name must consist only of printable ASCII characters other than '='",
-                )
-            )
+            text = "a valid environment variable name must consist only of printable ASCII characters other than '='"
+            causes.append(wrong(f"{place}.env[{n}].name", env["name"], text))
         if env.get("value") and env.get("valueFrom"):
             causes.append(wrong(f"{place}.env[{n}].valueFrom", "", "may not be specified when `value` is not empty"))
     for name, limit in container.limits.items():
@@ -184,7 +161,7 @@ def _check_keys(obj: KubeObject) -> list[Cause]:
                 causes.append(wrong(f"{part}[{key}]", key, text))
     size = sum(len(str(v)) for part in ("data", "binaryData") for v in obj.mapping(part).values())
     if size > 1024 * 1024 * (4 / 3 if obj.get("kind") == "Secret" else 1):
-        causes.append(Cause("FieldValueTooLong", "Too long: may not be more than 1048576 bytes", "data"))
+        causes.append(too_long("data", "1048576 bytes"))
     return causes
 
 
@@ -196,11 +173,8 @@ _SECRET_KEYS = {
 
 
 def _check_secret(obj: KubeObject) -> list[Cause]:
-    causes = _check_keys(obj)
-    for key in _SECRET_KEYS.get(obj.get("type", ""), ()):
-        if key not in obj.data:
-            causes.append(required(f"data[{key}]"))
-    return causes
+    keys = _SECRET_KEYS.get(obj.get("type", ""), ())
+    return _check_keys(obj) + [required(f"data[{key}]") for key in keys if key not in obj.data]
 
 
 def _check_service(obj: KubeObject) -> list[Cause]:
@@ -248,14 +222,12 @@ def _check_ingress(obj: KubeObject) -> list[Cause]:
         for m, path in enumerate(rule.parts("http", "paths")):
             place = f"spec.rules[{n}].http.paths[{m}]"
             if not path.get("pathType"):
-                causes.append(required(f"{place}.pathType", "Required value: pathType must be specified"))
+                causes.append(required(f"{place}.pathType", "pathType must be specified"))
                 continue
             if path["pathType"] != "ImplementationSpecific" and not str(path.get("path", "")).startswith("/"):
                 causes.append(wrong(f"{place}.path", path.get("path", ""), "must be an absolute path"))
             if not path.flag("backend", "service") and not path.flag("backend", "resource"):
-                causes.append(
-                    required(f"{place}.backend", "Required value: either `service` or `resource` must be set")
-                )
+                causes.append(required(f"{place}.backend", "either `service` or `resource` must be set"))
     return causes
 
 
@@ -263,7 +235,7 @@ def _check_claim(obj: KubeObject) -> list[Cause]:
     spec = obj.spec
     causes = []
     if not spec.get("accessModes"):
-        causes.append(required("spec.accessModes", "Required value: at least 1 access mode is required"))
+        causes.append(required("spec.accessModes", "at least 1 access mode is required"))
     if not spec.flag("resources", "requests", "storage"):
         causes.append(required("spec.resources[storage]"))
     return causes
@@ -283,9 +255,7 @@ def _check_definition(obj: KubeObject) -> list[Cause]:
         causes.append(wrong("spec.versions", "", "must have exactly one version marked as storage version"))
     for n, version in enumerate(spec.parts("versions")):
         if not version.flag("schema", "openAPIV3Schema"):
-            causes.append(
-                required(f"spec.versions[{n}].schema.openAPIV3Schema", "Required value: schemas are required")
-            )
+            causes.append(required(f"spec.versions[{n}].schema.openAPIV3Schema", "schemas are required"))
     return causes
 
 

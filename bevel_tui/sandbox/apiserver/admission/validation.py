@@ -14,9 +14,9 @@ from typing import Any
 
 from bevel_tui.records.objects import MutableObject, Pod
 from bevel_tui.sandbox.apiserver.admission.immutable_fields import forbidden_changes
-from bevel_tui.sandbox.apiserver.admission.object_names import check_metadata, required, unsupported, wrong
+from bevel_tui.sandbox.apiserver.admission.object_names import check_metadata
 from bevel_tui.sandbox.apiserver.admission.required_fields import check_body
-from bevel_tui.sandbox.apiserver.errors import Cause, invalid
+from bevel_tui.sandbox.apiserver.errors import Cause, invalid, required, too_long, unsupported, wrong
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
 _TYPES: dict[str, tuple[type, ...]] = {
@@ -109,7 +109,7 @@ def _check_length(path: str, value: str | list[object], schema: dict[str, Any], 
         value_text = value if isinstance(value, str) else json.dumps(value)
         return [wrong(path, value_text, f"{path} in body should be at least {low} {noun}")]
     if high is not None and len(value) > high:
-        return [Cause("FieldValueTooLong", f"Too long: may not be more than {high} {noun}", path)]
+        return [too_long(path, f"{high} {noun}")]
     return []
 
 
@@ -120,17 +120,14 @@ def _matches_pattern(pattern: str, value: str) -> bool:
         return True
 
 
-def check_create(kind: Kind, obj: MutableObject) -> None:
-    """Raise Refusal(422) with all causes for an invalid new object."""
-    causes = _check_object(kind, obj)
-    _refuse_invalid(kind, obj, causes)
-
-
-def check_update(kind: Kind, old: MutableObject, new: MutableObject) -> None:
-    """Raise Refusal(422) for an invalid object or a forbidden change."""
-    causes = _check_object(kind, new)
-    causes += forbidden_changes(kind.resource, old, new)
-    _refuse_invalid(kind, new, causes)
+def check_object(kind: Kind, obj: MutableObject, old: MutableObject | None) -> None:
+    """Raise Refusal(422) with all causes for an invalid object, or for a forbidden change of `old`."""
+    causes = check_metadata(kind, obj["metadata"])
+    causes += find_problems(obj, kind.type.raw) if kind.custom else check_body(kind, obj)
+    if old is not None:
+        causes += forbidden_changes(kind.resource, old, obj)
+    if causes:
+        raise invalid(kind.kind, kind.group, obj["metadata"].get("name", ""), causes)
 
 
 def check_status(kind: Kind, old: MutableObject, new: MutableObject) -> None:
@@ -138,14 +135,5 @@ def check_status(kind: Kind, old: MutableObject, new: MutableObject) -> None:
     if kind.resource == "pods":
         old_class, new_class = (Pod(pod).status.get("qosClass") for pod in (old, new))
         if old_class != new_class:
-            _refuse_invalid(kind, new, [wrong("status.qosClass", new_class or "", "field is immutable")])
-
-
-def _check_object(kind: Kind, obj: MutableObject) -> list[Cause]:
-    body_causes = find_problems(obj, kind.type.raw) if kind.custom else check_body(kind, obj)
-    return [*check_metadata(kind, obj["metadata"]), *body_causes]
-
-
-def _refuse_invalid(kind: Kind, obj: MutableObject, causes: list[Cause]) -> None:
-    if causes:
-        raise invalid(kind.kind, kind.group, obj["metadata"].get("name", ""), causes)
+            cause = wrong("status.qosClass", new_class or "", "field is immutable")
+            raise invalid(kind.kind, kind.group, new["metadata"]["name"], [cause])

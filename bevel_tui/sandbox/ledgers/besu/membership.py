@@ -16,8 +16,7 @@ Node = dict[str, Any]
 
 
 def _call(context: PodContext, url: str, method: str, *params: object) -> Any:
-    reply = ask_node(context, url, {"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)})
-    return JsonView(reply).value("result")
+    return JsonView(ask_node(context, url, method, *params)).value("result")
 
 
 async def _read_text(context: PodContext, name: str, key: str, default: str = "") -> str:
@@ -78,10 +77,8 @@ async def _store_nodes(context: PodContext, nodes: list[Node], pending: list[Nod
 
     def enter_peers(data: dict[str, str]) -> dict[str, str]:
         others = {peer for peer in json.loads(data["static-nodes.json"]) if peer.partition("@")[0] not in keys}
-        return {
-            **data,
-            "static-nodes.json": json.dumps(sorted(others | {node["enode"] for node in kept if node["enode"]})),
-        }
+        peers = sorted(others | {node["enode"] for node in kept if node["enode"]})
+        return {**data, "static-nodes.json": json.dumps(peers)}
 
     if not await context.edit("besu-peers", enter_peers):
         return False

@@ -19,16 +19,7 @@ from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.ethereum import ledger_pod, programs
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
-from bevel_tui.sandbox.ledgers.ethereum.programs import (
-    NodeKey,
-    enter_peers,
-    extra_data,
-    new_key,
-    parse_integer,
-    read_enode_address,
-    read_option,
-    read_password,
-)
+from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, new_key, read_number, read_password
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 _PAUSE = 2.0
@@ -42,59 +33,43 @@ async def genesis(context: PodContext) -> None:
         context.log("Completed ...")
         return
     context.log("Primary Genesis, Creating config ...")
-    consensus = read_option(context, "consensus", "qbft")
-    if consensus not in {"qbft", "ibft", "ibft2", "clique"}:
-        raise context.fail(f"Invalid values: Argument: consensus, Given: {consensus!r}, Choices: qbft, ibft, clique")
-    count = parse_integer(read_option(context, "validators", "4"), 4)
-    keys = [new_key() for _ in range(count)]
+    consensus = programs.read_consensus(context, "qbft", "ibft", "ibft2", "clique")
+    keys = [new_key() for _ in range(read_number(context, "validators", 4))]
     document = _make_genesis(context, consensus, keys)
     if additions := re.search(r"--argjson additions '([^']*)'", context.args):
         _merge_objects(document, json.loads(additions[1]))
     context.log("Creating bootnodes configmap in k8s ...")
     await context.write("ConfigMap", "besu-bootnodes", {"bootnodes-json": "[]\n"})
     context.log("Creating genesis configmap in k8s ...")
-    if await context.read("ConfigMap", "besu-genesis") is None:
-        await context.write("ConfigMap", "besu-genesis", {"genesis.json": json.dumps(document, indent=2)})
+    await context.write_missing("ConfigMap", "besu-genesis", {"genesis.json": json.dumps(document, indent=2)})
     context.log("Creating validator secrets in k8s ...")
     nodes = []
     for number, key in enumerate(keys, start=1):
         name = f"besu-node-validator-{number}"
         # the genesis Job writes `accountAdddress`, with three d
-        await context.write(
-            "Secret",
-            f"{name}-keys",
-            _make_secret_data(key, read_password(context, "accountPassword"), "accountAdddress"),
-        )
+        await context.write("Secret", f"{name}-keys", _make_secret_data(context, key, "accountAdddress"))
         await context.write("ConfigMap", f"{name}-address", {"address": key.address})
         nodes.append(f"enode://{key.public}@{name}.{context.namespace}:30303?discport=0")
-    if await context.read("ConfigMap", "besu-peers") is None:
-        await context.write("ConfigMap", "besu-peers", {"static-nodes.json": json.dumps(nodes, indent=2)})
+    await context.write_missing("ConfigMap", "besu-peers", {"static-nodes.json": json.dumps(nodes, indent=2)})
     context.log("Completed ...")
 
 
 def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> dict[str, object]:
     bft = {
-        "blockperiodseconds": parse_integer(read_option(context, "blockperiod", "10"), 10),
-        "epochlength": parse_integer(read_option(context, "epochLength", "30000"), 30000),
+        "blockperiodseconds": read_number(context, "blockperiod", 10),
+        "epochlength": read_number(context, "epochLength", 30000),
     }
     if consensus != "clique":
-        bft["requesttimeoutseconds"] = parse_integer(read_option(context, "requestTimeout", "20"), 20)
+        bft["requesttimeoutseconds"] = read_number(context, "requestTimeout", 20)
     name = {"ibft": "ibft2"}.get(consensus, consensus)
     other_validators = [address for name, address in context.env.items() if name.startswith(ADDRESS_VARIABLE)]
     balance = "90000000000000000000000"
     accounts = [*(new_key().address for _ in keys), *re.findall(r"--arg address (0x[0-9a-fA-F]{40})", context.args)]
     return {
-        "nonce": "0x0",
-        "timestamp": "0x58ee40ba",
-        "extraData": extra_data(name, [*(key.address for key in keys), *other_validators]),
-        "gasLimit": read_option(context, "gasLimit", "0x1fffffffffffff"),
-        "gasUsed": "0x0",
-        "difficulty": read_option(context, "difficulty", "0x1"),
-        "mixHash": "0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365",
-        "coinbase": read_option(context, "coinbase", f"0x{'0' * 40}"),
+        **programs.make_first_header(context, name, [*(key.address for key in keys), *other_validators]),
         "alloc": {account.removeprefix("0x"): {"balance": balance} for account in accounts},
         "config": {
-            "chainId": parse_integer(read_option(context, "chainID", "1337"), 1337),
+            "chainId": read_number(context, "chainID", 1337),
             "berlinBlock": 0,
             "londonBlock": 0,
             "zeroBaseFee": True,
@@ -113,7 +88,7 @@ def _merge_objects(target: dict[str, Any], additions: dict[str, object]) -> None
             target[key] = addition
 
 
-def _make_secret_data(key: NodeKey, password: str, address_key: str) -> dict[str, str]:
+def _make_secret_data(context: PodContext, key: NodeKey, address_key: str) -> dict[str, str]:
     account = new_key()
     keystore = {"address": account.address, "id": secrets.token_hex(16), "version": 3, "crypto": {}}
     return {
@@ -121,7 +96,7 @@ def _make_secret_data(key: NodeKey, password: str, address_key: str) -> dict[str
         "nodekey.pub": key.public,
         "enode": key.public,
         "accountPrivate.key": f"0x{account.private}",
-        "accountPassword": password,
+        "accountPassword": read_password(context, "accountPassword"),
         "accountKeystore": json.dumps(keystore),
         address_key: f"0x{account.address}",
     }
@@ -147,17 +122,13 @@ async def node_keys(context: PodContext) -> None:
         await context.write("ConfigMap", f"{name}-address", {"address": key.address})
     secret_data = await context.read("Secret", f"{name}-keys")
     if secret_data is None:
-        await context.write(
-            "Secret",
-            f"{name}-keys",
-            _make_secret_data(key, read_password(context, "accountPassword"), "accountAddress"),
-        )
+        await context.write("Secret", f"{name}-keys", _make_secret_data(context, key, "accountAddress"))
         public = key.public
     else:
         public = secret_data.get("enode", b"").decode()
-    entry = f"enode://{public}@{read_enode_address(context)}"
+    entry = f"enode://{public}@{programs.read_enode_address(context)}"
     if ENTER_PEERS in context.args:
-        await enter_peers(context, "besu-peers", f"{entry}?discport=0")
+        await programs.enter_peers(context, "besu-peers", f"{entry}?discport=0")
     else:
         await _update_peers(context, f"{entry}?discport=0")
     if "update_bootnodes_configmap /tmp" in context.args:
@@ -189,11 +160,7 @@ async def _update_bootnodes(context: PodContext, entry: str) -> None:
 
 def list_other_nodes(context: PodContext, raw: bytes) -> list[str]:
     """The entries of a node list that do not match the release's name as a regular expression, like jq's test."""
-    try:
-        nodes = json.loads(raw or b"[]")
-    except ValueError:
-        raise context.fail("parse error: Invalid numeric literal", 4) from None
-    return [node for node in nodes if not re.search(context.release, node)]
+    return [node for node in programs.parse_nodes(context, raw) if not re.search(context.release, node)]
 
 
 async def node_cleanup(context: PodContext) -> None:
@@ -257,7 +224,6 @@ async def start(context: PodContext) -> None:
         raise context.fail(f"{problem}\n\nTo display full help:\nbesu [COMMAND] --help")
 
 
-#: by the names in the charts' tables of pods
 async def confirm_rules(context: PodContext) -> None:
     """confirm_rules.sh: confirm a change of the rules in time, and wait for it. The sandbox skips the wait when all nodes have the confirmation."""
     ledger, secret = context.world.ledger(Ledger), context.env["SECRET"]
@@ -274,7 +240,7 @@ async def confirm_rules(context: PodContext) -> None:
 
 def _has_changed(context: PodContext, ledger: Ledger, address: str) -> bool:
     component = context.find_component(address)
-    node = None if component is None else ledger.node(component.site, dict(component.pod))
+    node = None if component is None else ledger.node(component.site, component.pod)
     if node is None:
         return False
     moment, secret = int(context.env["CHANGE_TIME"]), context.env["SECRET"]
@@ -284,6 +250,7 @@ def _has_changed(context: PodContext, ledger: Ledger, address: str) -> bool:
     return ledger.rule_clock.has_passed(moment) and ledger.gets_blocks(node)
 
 
+#: by the names in the charts' tables of pods
 CONTAINERS = {
     **programs.CONTAINERS,
     f"role {ledger_script.ROLE}": ledger_pod.print_ledger,

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
-from bevel_tui.records.objects import MutableObject
-from bevel_tui.sandbox.workloads.pod_requirements import claim_names
+from bevel_tui.records.objects import Object
+from bevel_tui.sandbox.workloads.pod_requirements import claim_names, is_restored
 from bevel_tui.sandbox.workloads.shared_state import Site
 
 
@@ -97,7 +97,7 @@ class NodeVolumes:
     #: the key of a node -> the UID of its last claim
     _last: dict[str, str] = field(default_factory=dict)
 
-    def identify(self, blocks: Blocks, site: Site, pod: MutableObject, key: str) -> str:
+    def identify(self, blocks: Blocks, site: Site, pod: Object, key: str) -> str:
         """The UID of a node's claim, or of its pod if it has no volume. `key` identifies the node.
 
         A claim that is older than its StatefulSet is new to the ledger only if a backup was restored. Its volume has
@@ -110,17 +110,8 @@ class NodeVolumes:
         if not claim_objects or claim_objects[0] is None:
             return str(meta["uid"])
         claim = str(claim_objects[0]["metadata"]["uid"])
-        owners = (
-            site.view.get("StatefulSet", meta["namespace"], owner_reference["name"])
-            for owner_reference in meta.get("ownerReferences") or ()
-        )
-        began = min((str(owner["metadata"]["creationTimestamp"]) for owner in owners if owner), default="")
         former = self._last.get(key)
-        if (
-            claim not in blocks.copies
-            and former in blocks.copies
-            and claim_objects[0]["metadata"]["creationTimestamp"] < began
-        ):
+        if claim not in blocks.copies and former in blocks.copies and is_restored(site.view, pod, claim_objects[0]):
             blocks.copies[claim] = blocks.copies[former]
         self._claims[meta["uid"]] = self._last[key] = claim
         return claim

@@ -67,10 +67,9 @@ async def vault_token(context: PodContext) -> None:
 
 async def vault_login(context: PodContext) -> None:
     """Log in to Vault with the pod's account. The auth path must be bound to the namespace."""
+    refused = 'Vault token API call response: {{"errors":["{}"]}}\nError: Failed to obtain Vault token.'
     if not context.has_token:
-        raise context.fail(
-            'Vault token API call response: {"errors":["missing jwt"]}\nError: Failed to obtain Vault token.'
-        )
+        raise context.fail(refused.format("missing jwt"))
     if context.world.vault_program is not None:
         await context.world.vault_program(context, "login")
         return
@@ -78,9 +77,7 @@ async def vault_login(context: PodContext) -> None:
     path = context.env.get("KUBERNETES_AUTH_PATH", "")
     bound = context.world.vault.get(path)
     if bound is None or bound[:2] != (context.site.name, context.namespace) or bound[2] not in {"", context.account}:
-        raise context.fail(
-            'Vault token API call response: {"errors":["permission denied"]}\nError: Failed to obtain Vault token.'
-        )
+        raise context.fail(refused.format("permission denied"))
 
 
 def refuse_long_name(context: PodContext, host: str) -> None:
@@ -110,23 +107,20 @@ async def tls_certs(context: PodContext) -> None:
     certificate, key = issue_certificate(
         make_subject("", host), [host, *alternatives], root_cert, root_key, 1000, age=age
     )
-    await context.write("Secret", name, {"tls.crt": certificate + root_cert, "tls.key": key}, "kubernetes.io/tls")
+    await context.write_certificate(name, certificate + root_cert, key)
     context.log("Final value of AMBASSADORTLS_CERT_WRITTEN:true")
 
 
 async def shown_certificate(context: PodContext) -> None:
     """The Job that connects until a server shows a certificate (`wait_for_certificate_job`)."""
-    server, expected_fingerprint = (str(argument) for argument in context.pod["spec"]["containers"][0]["args"])
+    server, expected_fingerprint = context.arguments
     result = "refused it does not answer with TLS: Connection refused"
     for _ in range(PATIENCE // 2):
         component = context.find_component(server)
         if component is not None and component.certificate is not None:
-            served_fingerprint = x509.load_pem_x509_certificate(certificates_in(component.certificate)).fingerprint(
-                hashes.SHA256()
-            )
-            result = (
-                "shown" if served_fingerprint.hex() == expected_fingerprint else "refused it shows another certificate"
-            )
+            certificate = x509.load_pem_x509_certificate(certificates_in(component.certificate))
+            is_shown = certificate.fingerprint(hashes.SHA256()).hex() == expected_fingerprint
+            result = "shown" if is_shown else "refused it shows another certificate"
         if result == "shown":
             break
         await context.world.clock.sleep(2.0)
@@ -142,8 +136,8 @@ async def write_vault(context: PodContext) -> None:
     except ContainerFailed:
         context.log(f"{MARK} refused login permission denied")
     else:
-        for task in context.pod["spec"]["containers"][0].get("args") or ():
-            context.log(f"{MARK} written {str(task).split(' ')[1]}")
+        for task in context.arguments:
+            context.log(f"{MARK} written {task.split(' ')[1]}")
     context.log(f"{MARK} end")
 
 
@@ -154,8 +148,8 @@ async def volume_copy(context: PodContext) -> None:
 
 async def sign(context: PodContext) -> None:
     """Sign the data in the container's arguments with the mounted keys."""
-    for task in context.pod["spec"]["containers"][0].get("args") or ():
-        number, secret, key, digest, data = str(task).split(" ")
+    for task in context.arguments:
+        number, secret, key, digest, data = task.split(" ")
         try:
             signature = _sign_data(context.files.get(f"/keys/{secret}/{key}", b""), digest, base64.b64decode(data))
         except ValueError:

@@ -29,6 +29,7 @@ from bevel_tui.sandbox.ledgers.corda.services import Zones, key_store, root_in
 from bevel_tui.sandbox.workloads.fake_containers import PodContext, request
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 
+NODE_CONF = "/opt/corda/etc/node.conf"
 #: validity in days with ``openssl req -x509`` by default
 DAYS = 30
 #: validity in days of the certificates of the services' database, and of a node's first one
@@ -51,10 +52,7 @@ def certificate_subject(context: PodContext, file: str) -> str:
 
 def certificate_days(context: PodContext, file: str) -> int:
     """The lifetime in days that the command for a certificate file gives."""
-    match = re.search(rf"-days (\d+) .*-out {re.escape(file)}(?:\s|$)", context.args, re.MULTILINE)
-    if match is None:
-        raise context.fail(f"no command makes {file}")
-    return int(match.group(1))
+    return int(context.search(rf"-days (\d+) .*-out {re.escape(file)}(?:\s|$)", f"no command makes {file}")[1])
 
 
 # ---------------------------------------------------------------- certificates for the gateway
@@ -81,7 +79,7 @@ async def tls_certs(context: PodContext) -> None:
                 )
         if await context.read("Secret", secret) is None:
             certificate, key = self_signed(names[file][0], names[file], days, context.world.certificate_age)
-            await context.write("Secret", secret, {"tls.crt": certificate, "tls.key": key}, "kubernetes.io/tls")
+            await context.write_certificate(secret, certificate, key)
     context.log("Done creating certificates, now store as secrets in k8s")
 
 
@@ -108,32 +106,29 @@ async def network_keys(context: PodContext) -> None:
     name, age = make_subject(certificate_subject(context, "mongoCA.crt")), age % _YEAR
     database_ca, database_ca_key = create_authority(name, (), _YEAR, age=age)
     database, database_key = issue_certificate(name, (), database_ca, database_ca_key, _YEAR, age=age)
-    await context.write(
-        "Secret",
-        secret,
-        {
-            "nmskeystore": key_store(network_map, name="nms"),
-            "doormankeystore": key_store(doorman, name="doorman"),
-            "rootcakeystore": key_store(root, name="root"),
-            "rootcacert": root,
-            "rootcakey": root_key,
-            "mongodb.pem": base64.b64encode(database_key + database),
-            "mongoCA.crt": base64.b64encode(database_ca),
-        },
-    )
+    data = {
+        "nmskeystore": key_store(network_map, name="nms"),
+        "doormankeystore": key_store(doorman, name="doorman"),
+        "rootcakeystore": key_store(root, name="root"),
+        "rootcacert": root,
+        "rootcakey": root_key,
+        "mongodb.pem": base64.b64encode(database_key + database),
+        "mongoCA.crt": base64.b64encode(database_ca),
+    }
+    await context.write("Secret", secret, data)
     context.log("Completed ...")
 
 
 async def database(context: PodContext) -> None:
     """mongod: it does not start with an expired certificate (mongodb/mongo: ssl_manager_openssl.cpp)."""
-    certificate = _decode_pem(context.files.get("/certs/mongodb.pem", b""))
+    certificate = base64.b64decode(context.files.get("/certs/mongodb.pem", b""))
     if certificate and x509.load_pem_x509_certificate(certificate).not_valid_after_utc < datetime.now(UTC):
         raise context.fail("The provided SSL certificate is expired or not yet valid.")
 
 
 async def service(context: PodContext) -> None:
     """Doorman and network map: they connect to the database and verify its certificate."""
-    trust = _decode_pem(context.files.get("/certs/mongoCA.crt", b""))
+    trust = base64.b64decode(context.files.get("/certs/mongoCA.crt", b""))
     if not context.files.get("/secret/tls.crt"):
         return
     host = f"{context.env.get('DB_URL', '')}.{context.namespace}.svc"
@@ -143,21 +138,12 @@ async def service(context: PodContext) -> None:
         except Unreachable:
             await context.world.clock.sleep(_PAUSE)
             continue
-        if (
-            component is not None
-            and component.certificate is not None
-            and not signed_by(_decode_pem(component.certificate), trust)
-        ):
+        if component and component.certificate and not signed_by(base64.b64decode(component.certificate), trust):
             raise context.fail(
                 "MongoSocketWriteException: PKIX path validation failed: Path does not chain with any of the trust anchors"
             )
         return
     raise context.fail("com.mongodb.MongoTimeoutException: Timed out after 30000 ms while waiting to connect")
-
-
-def _decode_pem(value: bytes) -> bytes:
-    """A value that Bevel's hook encodes with base64."""
-    return base64.b64decode(value)
 
 
 # ---------------------------------------------------------------- nodes
@@ -180,29 +166,19 @@ async def node_keys(context: PodContext) -> None:
     context.log(f"Creating certificates for {context.release} ...")
     name = make_subject(certificate_subject(context, "node.cer"))
     certificate, key = create_authority(name, (), _YEAR, age=context.world.certificate_age)
-    match = re.search(r"wget (?:--\S+ )*(https?:\S+)", context.args)
-    if match is None:
-        raise context.fail("wget: missing URL")
-    truststore = await _download_truststore(context, match.group(1))
+    url = context.search(r"wget (?:--\S+ )*(https?:\S+)", "wget: missing URL")[1]
+    truststore = await _download_truststore(context, url)
     for _ in range(_DOWNLOADS if is_patched else 0):
         if truststore:
             break
-        if context.flush is not None:
-            await context.flush()
+        await context.flush()
         await context.world.clock.sleep(_DOWNLOAD_PAUSE)
-        truststore = await _download_truststore(context, match.group(1))
+        truststore = await _download_truststore(context, url)
     if is_patched and not truststore:
-        raise context.fail(f"Error: no truststore from the network map at {match.group(1)}")
-    await context.write(
-        "Secret",
-        secret,
-        {
-            "network-map-truststore.jks": truststore,
-            "nodekeystore.jks": key_store(certificate, name="node"),
-            "node.crt": base64.b64encode(certificate),
-            "node.key": base64.b64encode(key),
-        },
-    )
+        raise context.fail(f"Error: no truststore from the network map at {url}")
+    stores = {"network-map-truststore.jks": truststore, "nodekeystore.jks": key_store(certificate, name="node")}
+    pair = {"node.crt": base64.b64encode(certificate), "node.key": base64.b64encode(key)}
+    await context.write("Secret", secret, stores | pair)
     context.log("Completed ...")
 
 
@@ -221,9 +197,7 @@ async def _download_truststore(context: PodContext, url: str) -> bytes:
 
 async def db_healthcheck(context: PodContext) -> None:
     """db-healthcheck: try to connect ten times, with five seconds between attempts."""
-    match = re.search(r"DB_NODE=([A-Za-z0-9.-]+):(\d+)", context.args)
-    if match is None:
-        raise context.fail("no DB_NODE in the script")
+    match = context.search(r"DB_NODE=([A-Za-z0-9.-]+):(\d+)", "no DB_NODE in the script")
     for attempt in range(1, _TRIES + 1):
         try:
             if in_cluster(context.world, context.site, f"{match[1]}.{context.namespace}.svc", int(match[2])):
@@ -236,13 +210,14 @@ async def db_healthcheck(context: PodContext) -> None:
 
 
 def read_setting(context: PodContext, name: str) -> str:
-    """A setting in node.conf, which init-nodeconf writes into the volume that all containers share."""
+    """A setting in node.conf. Corda Enterprise mounts it. In open-source Corda, init-nodeconf writes it into the volume
+    that all containers share."""
+    text = context.text(NODE_CONF)
     for container in context.pod["spec"].get("initContainers") or ():
         if container["name"] == "init-nodeconf":
             text = "\n".join(container.get("args") or ())
-            match = re.search(rf'^\s*{name}\s*[:=]\s*\[?"([^"]*)"', text, re.MULTILINE)
-            return match.group(1) if match else ""
-    return ""
+    match = re.search(rf'^\s*{name}\s*[:=]\s*\[?"([^"]*)"', text, re.MULTILINE)
+    return match.group(1) if match else ""
 
 
 def read_trusted_certificates(context: PodContext) -> bytes | None:
@@ -251,14 +226,14 @@ def read_trusted_certificates(context: PodContext) -> bytes | None:
     return b"\n".join(certificates) if any(certificates) else None
 
 
-async def register(context: PodContext, url: str, name: str, truststore: bytes, key: str = "") -> None:
+async def register(context: PodContext, truststore: bytes, key: str = "") -> None:
     """Register with a doorman or identity manager. `key` identifies the node's key if the service accepts only one for a
     name.
 
     Raises Unreachable with Corda's error message.
     """
-    problem = find_name_problem(name)
-    if problem:
+    url, name = read_setting(context, "doormanURL"), read_setting(context, "myLegalName")
+    if problem := find_name_problem(name):
         raise Unreachable(
             "Error(s) while parsing node configuration:\n"
             f'\t- for path: "myLegalName": value does not comply with CordaX500Name specification ({problem})'
@@ -294,7 +269,7 @@ async def registration(context: PodContext) -> None:
     context.log("Initial registration start ...")
     truststore = context.files.get("/opt/corda/certificates/network-map-truststore.jks", b"")
     try:
-        await register(context, read_setting(context, "doormanURL"), read_setting(context, "myLegalName"), truststore)
+        await register(context, truststore)
     except Unreachable as error:
         if checked:
             raise context.fail(f"{error}\nError in initial-registration") from None
@@ -307,13 +282,19 @@ def _digest_key(context: PodContext) -> str:
     return hashlib.sha256(str(data.get("node.key") or data.get("nodekeystore.jks")).encode()).hexdigest()
 
 
-async def publish(context: PodContext, url: str, name: str, addresses: list[str]) -> None:
-    """Read the network's parameters and publish the node, as at each start. Raises Unreachable."""
+async def publish(context: PodContext) -> None:
+    """Read the network's parameters and publish the node, as at each start. Raises ContainerFailed."""
+    url, name = read_setting(context, "networkMapURL"), read_setting(context, "myLegalName")
+    addresses = [read_setting(context, "p2pAddress"), read_setting(context, "additionalP2PAddresses")]
     body = json.dumps({"legalName": name, "addresses": addresses, "key": _digest_key(context)}).encode()
-    for method, path, sent in (("GET", "/network-map", b""), ("POST", "/network-map/publish", body)):
-        reply = await request(context, method, f"{url}{path}", sent, trust=read_trusted_certificates(context))
-        if reply.status != 200:
-            raise Unreachable(f"Response Code {reply.status}: {reply.text}")
+    try:
+        for method, path, sent in (("GET", "/network-map", b""), ("POST", "/network-map/publish", body)):
+            reply = await request(context, method, f"{url}{path}", sent, trust=read_trusted_certificates(context))
+            if reply.status != 200:
+                raise Unreachable(f"Response Code {reply.status}: {reply.text}")
+    except Unreachable as error:
+        message = "Couldn't find network parameters file and compatibility zone wasn't configured/isn't reachable."
+        raise context.fail(f"{error}\n{message}") from None
 
 
 async def node(context: PodContext) -> None:
@@ -332,13 +313,7 @@ async def node(context: PodContext) -> None:
         "Database migration scripts for core and app schemas complete. There are no outstanding database changes."
     )
     await _start_java(context)
-    addresses = [read_setting(context, "p2pAddress"), read_setting(context, "additionalP2PAddresses")]
-    try:
-        await publish(context, read_setting(context, "networkMapURL"), read_setting(context, "myLegalName"), addresses)
-    except Unreachable as error:
-        raise context.fail(
-            f"{error}\nCouldn't find network parameters file and compatibility zone wasn't configured/isn't reachable."
-        ) from None
+    await publish(context)
     started = (context.site.name, context.namespace, context.pod["metadata"]["name"], context.container)
     zone.started[started] = frozenset(zone.notaries)
 

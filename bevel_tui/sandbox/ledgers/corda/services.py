@@ -14,13 +14,9 @@ import time
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from string import Template
-from typing import TYPE_CHECKING
 
-from bevel_tui.sandbox.workloads.pod_requirements import environment
-from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, PlatformServices
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.workloads.shared_state import Component, World
+from bevel_tui.sandbox.workloads.pod_requirements import environment, script_of
+from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
 
 #: the first bytes of a Java key store; the sandbox adds readable text
 MAGIC = b"\xfe\xed\xfe\xed\x00\x00\x00\x02"
@@ -73,24 +69,19 @@ def root_in(store: bytes) -> bytes | None:
     return match.group(0) if match else None
 
 
-def zone_of(world: World, component: Component) -> CompatibilityZone:
-    """The zone of a doorman or network map."""
-    return world.ledger(Zones).of(component.site.name, component.pod["metadata"]["namespace"])
-
-
 def answer(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     """The answer of a doorman or network map to a request."""
-    zone = zone_of(world, component)
+    zone = world.ledger(Zones).of(component.site.name, component.pod["metadata"]["namespace"])
     if component.serves.protocol == "doorman":
         return _answer_doorman(world, component, zone, method, path, body)
     # The open-source network map lists the notaries without a login.
-    if path == "/admin/api/notaries" and _ROOTS[0] in world.mounted.get(component.pod["metadata"]["uid"], {}):
-        return HttpAnswer(200, json.dumps(sorted(zone.notaries)).encode(), "application/json")
+    if path == "/admin/api/notaries" and _ROOTS[0] in world.read_mounts(component.pod):
+        return answer_json(sorted(zone.notaries))
     return _answer_network_map(world, component, zone, method, path, body)
 
 
 def _read_root_certificate(world: World, component: Component) -> bytes:
-    files = world.mounted.get(component.pod["metadata"]["uid"], {})
+    files = world.read_mounts(component.pod)
     return next((root for name in _ROOTS if (root := root_in(files.get(name, b"")))), b"")
 
 
@@ -150,20 +141,19 @@ async def _end_outdated_nodes(world: World, zone: CompatibilityZone) -> None:
     """Nodes ask for the network map once a minute (`NETWORKMAP_CACHE_TIMEOUT`). One that started with other parameters
     ends with an error, and its next start reads the new ones [corda: NetworkMapUpdater, exitOnParametersMismatch]."""
     await world.clock.sleep(CACHE_SECONDS)
-    for (cluster, namespace, pod, container), notaries in list(zone.started.items()):
+    for place, notaries in list(zone.started.items()):
         if notaries == zone.notaries:
             continue
-        del zone.started[cluster, namespace, pod, container]
-        for running_container in world.running.get((cluster, namespace, pod), ()):
-            if running_container.name == container:
-                running_container.end(
-                    1,
-                    f"Node is using network parameters with hash {_hash_parameters(notaries)} but the network map is advertising "
-                    f"{_hash_parameters(zone.notaries)}.",
-                    "To resolve this mismatch, and move to the current parameters, delete the network-parameters file "
-                    "from the node's directory and restart.",
-                    "The node will shutdown now.",
-                )
+        del zone.started[place]
+        if running_container := world.find_container(*place):
+            running_container.end(
+                1,
+                f"Node is using network parameters with hash {_hash_parameters(notaries)} but the network map is advertising "
+                f"{_hash_parameters(zone.notaries)}.",
+                "To resolve this mismatch, and move to the current parameters, delete the network-parameters file "
+                "from the node's directory and restart.",
+                "The node will shutdown now.",
+            )
 
 
 def _hash_parameters(notaries: Iterable[str]) -> str:
@@ -184,8 +174,7 @@ def _answer_document(zone: CompatibilityZone, kind: str, name_hash: str) -> Http
 
 
 def _read_password(component: Component) -> str:
-    text = "\n".join(str(arg) for c in component.pod["spec"].get("containers") or () for arg in c.get("args") or ())
-    match = re.search(r"^\s*export NETWORKMAP_AUTH_PASSWORD=(\S*)", text, re.MULTILINE)
+    match = re.search(r"^\s*export NETWORKMAP_AUTH_PASSWORD=(\S*)", script_of(component.pod), re.MULTILINE)
     variables = environment(component.site.view, component.pod, component.pod["spec"]["containers"][0])
     return Template(match.group(1)).safe_substitute(variables) if match else "admin"
 

@@ -10,14 +10,15 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, make_subject
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
-from bevel_tui.sandbox.ledgers.corda.programs import node_info, publish, register
+from bevel_tui.sandbox.ledgers.corda.programs import NODE_CONF, node_info, publish, register
 from bevel_tui.sandbox.ledgers.corda.services import Zones, key_store
-from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext, find_file
 from bevel_tui.sandbox.workloads.service_backends import Unreachable
 
 CERTS = "cenm-certs"
 #: seconds between two attempts of the scripts, which never give up
 _PAUSE = 5.0
+_STORES = ("nodekeystore.jks", "sslkeystore.jks", "truststore.jks")
 _SSL = ("auth", "identity-manager", "network-map", "root", "signer")
 
 
@@ -34,21 +35,16 @@ async def pki(context: PodContext) -> None:
     manager, _ = issue_certificate(make_subject("", "Identity Manager Service Certificate"), (), root, root_key)
     network_map, _ = issue_certificate(make_subject("", "Network Map Service Certificate"), (), root, root_key)
     ssl_root, _ = create_authority(make_subject("", "SSL Root CA"), ())
-    await context.write(
-        "Secret",
-        CERTS,
-        {
-            **{f"corda-ssl-{part}-keys.jks": key_store(ssl_root, name=part) for part in _SSL},
-            "corda-ssl-trust-store.jks": key_store(ssl_root),
-            "network-root-truststore.jks": key_store(root),
-            "identity-manager-key-store.jks": key_store(manager, name="identity-manager"),
-            "network-map-key-store.jks": key_store(network_map, name="network-map"),
-            **{
-                f"{part}.crl": f"simulated list of the {part}'s revoked certificates\n"
-                for part in ("tls", "root", "subordinate")
-            },
-        },
-    )
+    stores = {
+        **{f"corda-ssl-{part}-keys.jks": key_store(ssl_root, name=part) for part in _SSL},
+        "corda-ssl-trust-store.jks": key_store(ssl_root),
+        "network-root-truststore.jks": key_store(root),
+        "identity-manager-key-store.jks": key_store(manager, name="identity-manager"),
+        "network-map-key-store.jks": key_store(network_map, name="network-map"),
+    }
+    for part in ("tls", "root", "subordinate"):
+        stores[f"{part}.crl"] = f"simulated list of the {part}'s revoked certificates\n".encode()
+    await context.write("Secret", CERTS, stores)
     context.log("Completed ...")
 
 
@@ -57,10 +53,7 @@ async def pki(context: PodContext) -> None:
 
 async def wait_for_port(context: PodContext) -> None:
     """init-check-*: wait for a port without a timeout."""
-    match = re.search(r"nc -w 5 -vz (\S+) (\d+)", context.args)
-    if match is None:
-        raise context.fail("no port in the script")
-    host, port = match.groups()
+    host, port = context.search(r"nc -w 5 -vz (\S+) (\d+)", "no port in the script").groups()
     while context.find_component(f"{host}:{port}") is None:
         await context.log_and_flush(f"Connect to {host} port {port} (tcp) failed: Connection refused")
         await context.world.clock.sleep(1.0)
@@ -69,9 +62,7 @@ async def wait_for_port(context: PodContext) -> None:
 
 async def users(context: PodContext) -> None:
     """setupAuth.sh: create users, groups and roles through the gateway. It repeats the login until it gets a token."""
-    match = re.search(r"setupAuth\.sh (\S+) (\d+)", context.args)
-    if match is None:
-        raise context.fail("no gateway in the script")
+    match = context.search(r"setupAuth\.sh (\S+) (\d+)", "no gateway in the script")
     while context.find_component(f"{match[1]}:{match[2]}") is None:
         await context.log_and_flush("curl: (7) Failed to connect: Connection refused")
         await context.world.clock.sleep(_PAUSE)
@@ -89,7 +80,7 @@ def _users_made(context: PodContext) -> bool:
 
 async def login(context: PodContext) -> None:
     """getZoneToken.sh: log in at the gateway, with retries and without a timeout, then register at the zone."""
-    script = next((v.decode() for k, v in context.files.items() if k.endswith("/getZoneToken.sh")), "")
+    script = find_file(context.files, "/getZoneToken.sh").decode()
     match = re.search(r"Trying to login to ([A-Za-z0-9.-]+):(\d+)", script)
     if match is None:
         raise context.fail("bin/getZoneToken.sh: No such file or directory")
@@ -144,17 +135,6 @@ async def network_map(context: PodContext) -> None:
 # ---------------------------------------------------------------- nodes
 
 
-def read_setting(context: PodContext, name: str) -> str:
-    """A setting of the mounted node.conf."""
-    text = context.text("/opt/corda/etc/node.conf")
-    match = re.search(rf'^\s*{name}\s*[:=]\s*\[?"([^"]*)"', text, re.MULTILINE)
-    return match.group(1) if match else ""
-
-
-def _read_addresses(context: PodContext) -> list[str]:
-    return [read_setting(context, "p2pAddress"), read_setting(context, "additionalP2PAddresses")]
-
-
 def _pod_key(context: PodContext) -> str:
     """The node's key before it is in a Secret. It lies in a volume that ends with the pod."""
     return str(context.pod["metadata"]["uid"])
@@ -168,20 +148,14 @@ async def registration(context: PodContext) -> None:
     """
     # this container has no token: init-certs has copied the Secret into their common volume
     stored = await context.site.client.get(ObjectRef("v1", "Secret", f"{context.release}-certs", context.namespace))
-    if {"nodekeystore.jks", "sslkeystore.jks", "truststore.jks"} <= KubeObject(stored).data.keys():
+    if set(_STORES) <= KubeObject(stored).data.keys():
         context.log("Node: already registered to Identity Manager - skipping initial registration.")
         return
     truststore = context.files.get("/certs/network-root-truststore.jks", b"")
     while True:
         context.log("Node: running initial registration ...")
         try:
-            await register(
-                context,
-                read_setting(context, "doormanURL"),
-                read_setting(context, "myLegalName"),
-                truststore,
-                key=_pod_key(context),
-            )
+            await register(context, truststore, key=_pod_key(context))
         except Unreachable as error:
             await context.log_and_flush(f"{error}\nInitial registration exit code: 1")
             await context.world.clock.sleep(_PAUSE * 2)
@@ -194,11 +168,8 @@ async def store(context: PodContext) -> None:
     """store-certs: write the node's stores into a Secret. A notary also adds itself to notary-info."""
     await vault_token(context)
     name = f"{context.release}-certs"
-    if await context.read("Secret", name) is None:
-        stores = ("nodekeystore.jks", "sslkeystore.jks", "truststore.jks")
-        await context.write(
-            "Secret", name, {store: key_store(name=f"{name}{store}{_pod_key(context)}") for store in stores}
-        )
+    stores = {store: key_store(name=f"{name}{store}{_pod_key(context)}") for store in _STORES}
+    await context.write_missing("Secret", name, stores)
     if re.search(r"^\s*safeWriteNotaryNodeInfo notary ", context.args, re.MULTILINE):
         await _notary_info(context)
     context.log("Completed ...")
@@ -233,20 +204,12 @@ def _conf_of(context: PodContext) -> str:
 async def node(context: PodContext) -> None:
     """The node. A notary starts before the network map exists, so it exits and is restarted until the map answers."""
     try:
-        await publish(
-            context,
-            read_setting(context, "networkMapURL"),
-            read_setting(context, "myLegalName"),
-            _read_addresses(context),
-        )
-    except Unreachable as error:
-        message = (
-            f"{error}\nCouldn't find network parameters file and compatibility zone wasn't configured/isn't reachable."
-        )
-        if "notary {" not in context.text("/opt/corda/etc/node.conf"):
-            raise context.fail(message) from None
+        await publish(context)
+    except ContainerFailed as error:
+        if "notary {" not in context.text(NODE_CONF):
+            raise
         # the container runs meanwhile; the chart has no further checks
-        for line in message.splitlines():
+        for line in error.message.splitlines():
             context.log(line)
 
 

@@ -22,7 +22,7 @@ from typing import Any
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.patch_names import PEERS_VARIABLE
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
-from bevel_tui.records.objects import JsonView, MutableObject, Pod
+from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
 from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, parse_integer, validators_of
@@ -85,7 +85,7 @@ class SimulatedNode:
     """A running node, with the files that were mounted when it started."""
 
     site: Site
-    pod: MutableObject
+    pod: Object
     key: NodeKey
     genesis: str
     static: tuple[str, ...]
@@ -177,7 +177,7 @@ class Ledger:
         for genesis in {node.genesis for node in self._find_connections().nodes}:
             self.update(genesis)
 
-    def _changed(self, change: str, _kind: str, pod: MutableObject) -> None:
+    def _changed(self, change: str, _kind: str, pod: Object) -> None:
         uid = pod["metadata"]["uid"]
         is_running = change != "DELETED" and is_ready(pod)
         if is_running == (uid in self._ready_pods):
@@ -192,13 +192,12 @@ class Ledger:
 
     def nodes(self) -> Iterator[SimulatedNode]:
         """All nodes whose pods are ready."""
-        for site in self.world.sites.values():
-            for pod in site.view.all("Pod"):
-                node = self.node(site, pod)
-                if node is not None and is_ready(pod) and not self.world.active_faults.is_hung(site.name, pod, 30303):
-                    yield node
+        for site, pod in self.world.list_pods():
+            node = self.node(site, pod)
+            if node is not None and is_ready(pod) and not self.world.active_faults.is_hung(site.name, pod, 30303):
+                yield node
 
-    def node(self, site: Site, pod: MutableObject) -> SimulatedNode | None:
+    def node(self, site: Site, pod: Object) -> SimulatedNode | None:
         """The node in a pod. None if the pod has no node or no valid key."""
         files = self.world.mounted.get(pod["metadata"]["uid"])
         if not files:
@@ -438,17 +437,15 @@ class Ledger:
                     links[public][peer_key], links[peer_key][public] = peer, node
         return {public: list(peers_by_key.values()) for public, peers_by_key in links.items()}
 
-    def resolve_static_peers(self, site: Site, pod: MutableObject) -> None:
+    def resolve_static_peers(self, site: Site, pod: Object) -> None:
         """Resolve the names of a node's static peers when it starts. A peer without a record is then never dialled."""
         node = self.node(site, pod)
         if node is None:
             return
         namespace = pod["metadata"]["namespace"]
         matches = [match for match in map(_ENODE.match, node.static) if match]
-        addresses_by_host = {
-            match[2]: self._resolve_host(site, namespace, match[2], int(match[3])) for match in matches
-        }
-        self._resolved[pod["metadata"]["uid"]] = addresses_by_host
+        addresses = {match[2]: self._resolve_host(site, namespace, match[2], int(match[3])) for match in matches}
+        self._resolved[pod["metadata"]["uid"]] = addresses
 
     def _resolve_host(self, site: Site, namespace: str, host: str, port: int) -> frozenset[str]:
         """The addresses of a name in the DNS of a pod in `namespace`. A Service's name represents its address."""
@@ -503,31 +500,33 @@ def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
 def answer(ledger: Ledger, component: Component, body: object) -> Any:
     """The JSON-RPC answer to a request, or to a batch."""
     if isinstance(body, list) and len(body) > 1024:  # Besu's default [JsonRpcArrayExecutor.java]
-        error = {"code": -32005, "message": "Number of requests exceeds max batch size"}
-        return {"jsonrpc": "2.0", "id": None, "error": error}
+        return build_error(None, -32005, "Number of requests exceeds max batch size")
     if isinstance(body, list):
         return [answer(ledger, component, request) for request in body]
     if not isinstance(body, dict) or not isinstance(body.get("method"), str):
-        return {"jsonrpc": "2.0", "id": None, "error": {"code": -32600, "message": "Invalid Request"}}
-    node = ledger.node(component.site, dict(component.pod))
-    reply: dict[str, object] = {"jsonrpc": "2.0", "id": body.get("id")}
+        return build_error(None, -32600, "Invalid Request")
+    node, method, params = ledger.node(component.site, component.pod), body["method"], body.get("params")
+    refuse = partial(build_error, body.get("id"))
     if node is None:
-        return {**reply, "error": {"code": -32603, "message": "Internal error"}}
-    if not node.serves(body["method"], component.serves.port):
+        return refuse(-32603, "Internal error")
+    if not node.serves(method, component.serves.port):
         if node.config:
-            return {**reply, "error": {"code": -32604, "message": "Method not enabled"}}
-        message = f"the method {body['method']} does not exist/is not available"
-        return {**reply, "error": {"code": -32601, "message": message}}
-    params = body.get("params")
+            return refuse(-32604, "Method not enabled")
+        return refuse(-32601, f"the method {method} does not exist/is not available")
     try:
-        result = _call_method(ledger, node, body["method"], params if isinstance(params, list) else [])
+        result = _call_method(ledger, node, method, params if isinstance(params, list) else [])
     except accounts.NoCodeRuns as revert:
-        return {**reply, "error": {"code": 3, "message": str(revert), "data": revert.data}}
+        return refuse(3, str(revert), data=revert.data)
     except managers.Refused as refusal:
-        return {**reply, "error": {"code": -32000, "message": str(refusal)}}
+        return refuse(-32000, str(refusal))
     if result is NotImplemented:
-        return {**reply, "error": {"code": -32601, "message": "Method not found"}}
-    return {**reply, "result": result}
+        return refuse(-32601, "Method not found")
+    return {"jsonrpc": "2.0", "id": body.get("id"), "result": result}
+
+
+def build_error(request_id: object, code: int, message: str, **fields: str) -> dict[str, object]:
+    """The JSON-RPC answer with an error."""
+    return {"jsonrpc": "2.0", "id": request_id, "error": {"code": code, "message": message, **fields}}
 
 
 #: the methods that ignore their parameters

@@ -9,13 +9,13 @@ from typing import Any
 
 from bevel_tui.records.objects import JsonView
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
+from bevel_tui.sandbox.ledgers.ethereum.programs import build_request
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.shared_state import Component
 
 
 def _call(context: PodContext, node: Component, method: str, *params: object) -> dict[str, Any]:
-    request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}
-    reply: dict[str, Any] = answer(context.world.ledger(Ledger), node, request)
+    reply: dict[str, Any] = answer(context.world.ledger(Ledger), node, build_request(method, *params))
     return reply
 
 
@@ -49,7 +49,7 @@ def _list_texts(context: PodContext, front: Component, number: int) -> Iterator[
     block = _call(context, front, "eth_getBlockByNumber", hex(number), True)
     text = json.dumps(block, separators=(",", ":"))
     hashes = re.findall(r'"hash":"(0x[0-9a-f]*)"', text)
-    requests = [{"jsonrpc": "2.0", "id": 1, "method": "eth_getTransactionReceipt", "params": [name]} for name in hashes]
+    requests = [build_request("eth_getTransactionReceipt", name) for name in hashes]
     size = int(context.env["BATCH"])
     for start in range(0, len(requests), size):
         yield "receipts", json.dumps(answer(context.world.ledger(Ledger), front, requests[start : start + size]))
@@ -67,9 +67,8 @@ async def print_ledger(context: PodContext) -> None:
             height = "" if node is None else str(_call(context, node, "eth_blockNumber").get("result") or "")
             if height != heights.get(index):
                 if node is not None and height and not heights.get(index):
-                    await _write_answer(
-                        context, "node", index, json.dumps(_call(context, node, context.env["IDENTITY"]))
-                    )
+                    identity = _call(context, node, context.env["IDENTITY"])
+                    await _write_answer(context, "node", index, json.dumps(identity))
                 heights[index] = height
                 await _write_answer(context, "height", index, height)
             if height and int(height, 16) > newest:

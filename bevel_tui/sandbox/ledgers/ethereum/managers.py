@@ -12,16 +12,17 @@ import base64
 import hashlib
 import json
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
 from bevel_tui.platforms.ethereum.signing import decode
-from bevel_tui.records.objects import MutableObject, Object
+from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledger_certificates import common_name_of, names_of
 from bevel_tui.sandbox.workloads.connections import reached_by_http
 from bevel_tui.sandbox.workloads.jobs import is_ready
+from bevel_tui.sandbox.workloads.pod_requirements import command_of
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 #: the address for the node, in the options of geth and in the configuration of Besu
@@ -37,7 +38,7 @@ class SimulatedManager:
     """A running manager, with the files that were mounted when it started. `key` is its public key (base64)."""
 
     site: Site
-    pod: MutableObject
+    pod: Object
     key: str
     url: str
     peers: frozenset[str]
@@ -66,36 +67,25 @@ class Payloads:
 
 def manager_in(world: World, site: Site, pod: Object) -> SimulatedManager | None:
     """The manager in a pod. None if the pod has none, or if it did not start with a configuration and a key."""
-    files = {path.rpartition("/")[2]: data for path, data in world.mounted.get(pod["metadata"]["uid"], {}).items()}
+    files = {path.rpartition("/")[2]: data for path, data in world.read_mounts(pod).items()}
     if not {"tm.pub", "tessera-config.json.tmpl"} <= files.keys():
         return None
     try:
         config = json.loads(files["tessera-config.json.tmpl"])
-        url = next(
-            str(server_config["serverAddress"])
-            for server_config in config["serverConfigs"]
-            if server_config["app"] == "P2P"
-        )
+        url = next(str(server["serverAddress"]) for server in config["serverConfigs"] if server["app"] == "P2P")
         peers = frozenset(str(peer["url"]) for peer in config["peer"])
     except (ValueError, KeyError, TypeError, StopIteration):
         return None
-    return SimulatedManager(site, dict(pod), files["tm.pub"].decode(errors="replace").strip(), url, peers)
-
-
-def _list_running_managers(world: World) -> Iterator[SimulatedManager]:
-    for site in world.sites.values():
-        for pod in site.view.all("Pod"):
-            manager = manager_in(world, site, pod)
-            if manager is not None and is_ready(pod):
-                yield manager
+    return SimulatedManager(site, pod, files["tm.pub"].decode(errors="replace").strip(), url, peers)
 
 
 def known_keys(world: World, manager: SimulatedManager) -> frozenset[str]:
     """The public keys that a manager knows, its own among them."""
-    everyone = {running_manager.uid: running_manager for running_manager in _list_running_managers(world)}
-    urls = {uid: {running_manager.url, *running_manager.peers} for uid, running_manager in everyone.items()}
+    managers = (manager_in(world, site, pod) for site, pod in world.list_pods() if is_ready(pod))
+    everyone = {running.uid: running for running in managers if running is not None}
+    urls = {uid: {running.url, *running.peers} for uid, running in everyone.items()}
     reached: dict[tuple[str, str], str | None] = {}
-    keys = {uid: {running_manager.key} for uid, running_manager in everyone.items()}
+    keys = {uid: {running.key} for uid, running in everyone.items()}
     has_changed = True
     while has_changed:
         has_changed = False
@@ -127,8 +117,8 @@ def _find_receiver(world: World, manager: SimulatedManager, url: str) -> Compone
 
 def own_manager(world: World, site: Site, pod: Object) -> SimulatedManager:
     """The manager of a node. Raises Refused without one, or if it does not answer."""
-    texts = [text for c in pod["spec"]["containers"] for text in (*(c.get("command") or ()), *(c.get("args") or ()))]
-    texts += [data.decode(errors="replace") for data in world.mounted.get(pod["metadata"]["uid"], {}).values()]
+    texts = [text for c in pod["spec"]["containers"] for text in command_of(c)]
+    texts += [data.decode(errors="replace") for data in world.read_mounts(pod).values()]
     match = next(filter(None, map(_OWN_MANAGER.search, texts)), None)
     if match is None:
         raise Refused("PrivateTransactionManager is not enabled")
@@ -163,7 +153,7 @@ def _deliver_payload(world: World, sender: SimulatedManager, name: str, recipien
 
 
 def call(
-    world: World, site: Site, pod: MutableObject, method: str, params: Sequence[Any], send: Callable[[str], str]
+    world: World, site: Site, pod: Object, method: str, params: Sequence[Any], send: Callable[[str], str]
 ) -> object:
     """The result of a node's JSON-RPC method for private transactions. `send` sends a public transaction and returns
     its hash. NotImplemented for other methods. Raises Refused."""

@@ -14,7 +14,6 @@ import secrets
 from collections.abc import Sequence
 from dataclasses import dataclass
 from string import Template
-from typing import Any
 from urllib.parse import urlsplit
 
 from bevel_tui.platforms.ethereum import passwords, pod_transaction
@@ -30,6 +29,41 @@ def read_option(context: PodContext, name: str, default: str = "") -> str:
     return match.group(1) if match else default
 
 
+def read_number(context: PodContext, name: str, default: int) -> int:
+    """The number in option ``--name``."""
+    return parse_integer(read_option(context, name), default)
+
+
+def read_consensus(context: PodContext, *choices: str) -> str:
+    """The consensus for quorum-genesis-tool. Raises ContainerFailed unless it is one of `choices`."""
+    consensus = read_option(context, "consensus", "qbft")
+    if consensus not in choices:
+        raise context.fail(f"Invalid values: Argument: consensus, Given: {consensus!r}, Choices: qbft, ibft, clique")
+    return consensus
+
+
+def make_first_header(context: PodContext, consensus: str, validators: Sequence[str]) -> dict[str, object]:
+    """The fields of a genesis that quorum-genesis-tool writes for both Besu and GoQuorum."""
+    return {
+        "nonce": "0x0",
+        "timestamp": "0x58ee40ba",
+        "extraData": extra_data(consensus, validators),
+        "gasLimit": read_option(context, "gasLimit", "0x1fffffffffffff"),
+        "gasUsed": "0x0",
+        "difficulty": read_option(context, "difficulty", "0x1"),
+        "mixHash": "0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365",
+        "coinbase": read_option(context, "coinbase", f"0x{'0' * 40}"),
+    }
+
+
+def parse_nodes(context: PodContext, text: bytes) -> list[str]:
+    """A list of nodes. Raises ContainerFailed like jq."""
+    try:
+        return [str(node) for node in json.loads(text or b"[]")]
+    except ValueError:
+        raise context.fail("parse error: Invalid numeric literal", 4) from None
+
+
 def read_password(context: PodContext, name: str) -> str:
     """The password that the shell passes to option ``--name``."""
     if f"--{name} {passwords.RANDOM}" in context.args:
@@ -39,10 +73,7 @@ def read_password(context: PodContext, name: str) -> str:
 
 def read_enode_address(context: PodContext) -> str:
     """The ``host:port`` that this node advertises, from the hook's script."""
-    match = re.search(r"enode://[^@\s]*@\"?([A-Za-z0-9.-]+:\d+)", context.args)
-    if match is None:
-        raise context.fail("no enode URL in the script")
-    return match.group(1)
+    return context.search(r"enode://[^@\s]*@\"?([A-Za-z0-9.-]+:\d+)", "no enode URL in the script")[1]
 
 
 def parse_integer(text: str, default: int) -> int:
@@ -115,10 +146,7 @@ async def keys(context: PodContext) -> None:
     """The pre-install hook: create a key pair unless it exists, and add this node's URL to tessera-peers."""
     await vault_token(context)
     name = f"tessera-{context.release}"
-    match = re.search(r"https?://[A-Za-z0-9.-]+(?::\d+)?", context.args)
-    if match is None:
-        raise context.fail("no tessera URL in the script")
-    url = match.group(0)
+    url = context.search(r"https?://[A-Za-z0-9.-]+(?::\d+)?", "no tessera URL in the script")[0]
     context.log("Tessera keys generation ...")
     if await context.read("Secret", f"{name}-keys") is None:
         public = base64.b64encode(secrets.token_bytes(32)).decode()
@@ -184,7 +212,7 @@ async def propose(context: PodContext) -> None:
         is_patched = "#0x}" in context.args or "candidate" in context.args
         address = f"0x{candidate.removeprefix('0x')}" if is_patched else candidate
         for voter in context.env.get("EXISTING_VALIDATOR_URLS", "").split():
-            reply = ask_node(context, voter, {"jsonrpc": "2.0", "method": method, "params": [address, join], "id": 1})
+            reply = ask_node(context, voter, method, address, join)
             if reply is None:
                 context.log("curl: (7) Failed to connect")
             elif "result" in reply:
@@ -196,17 +224,16 @@ async def propose(context: PodContext) -> None:
 
 async def send_transaction(context: PodContext) -> None:
     """The pod of `pod_transaction`."""
-
-    def call(address: str, method: str, parameter: str) -> dict[str, Any]:
-        request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": [parameter]}
-        return ask_node(context, f"http://{address}", request) or {}
-
     env, clock = context.env, context.world.clock
-    if env["SENDER"] and "result" not in (reply := call(env["SENDER"], "eth_sendRawTransaction", env["RAW"])):
-        context.log(f"refused {json.dumps(reply) if reply else 'the node did not answer'}")
+
+    def call(role: str, method: str, parameter: str) -> JsonView:
+        return JsonView(ask_node(context, f"http://{env[role]}", method, parameter))
+
+    if env["SENDER"] and "result" not in (reply := call("SENDER", "eth_sendRawTransaction", env["RAW"])):
+        context.log(f"refused {json.dumps(reply.json) if reply else 'the node did not answer'}")
         return
     end = clock.now() + float(env["PATIENCE"])
-    while not (receipt := call(env["READER"], "eth_getTransactionReceipt", env["HASH"]).get("result")):
+    while not (receipt := call("READER", "eth_getTransactionReceipt", env["HASH"]).get("result")):
         if clock.now() >= end:
             context.log("missing")
             return
@@ -221,13 +248,18 @@ def _find_vote_method(context: PodContext) -> str:
     return match.group(1) if match else context.env.get("CONSENSUS_METHOD", "")
 
 
-def ask_node(context: PodContext, url: str, body: dict[str, object]) -> dict[str, object] | None:
+def build_request(method: str, *params: object, number: int = 1) -> dict[str, object]:
+    """A JSON-RPC request."""
+    return {"jsonrpc": "2.0", "id": number, "method": method, "params": list(params)}
+
+
+def ask_node(context: PodContext, url: str, method: str, *params: object) -> dict[str, object] | None:
     """The answer of a node inside the cluster. None if there is no answer."""
     parts = urlsplit(url)
     backend = context.find_component(f"{parts.hostname}:{parts.port or 80}")
     if backend is None or context.world.rpc is None:
         return None
-    reply = context.world.rpc(backend, body)
+    reply = context.world.rpc(backend, build_request(method, *params))
     return reply if isinstance(reply, dict) else None
 
 

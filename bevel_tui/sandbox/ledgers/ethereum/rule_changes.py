@@ -11,7 +11,7 @@ import time
 from dataclasses import dataclass, field
 from typing import Any
 
-from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.workloads.shared_state import Site
 
 _CALL = re.compile(r"^ *apply_chain_rules '([^']*)' '([^']*)' (\d+) ", re.MULTILINE)
@@ -30,7 +30,7 @@ class RuleClock:
         """Whether a Unix time has come."""
         return moment <= max(time.time(), self.skipped_to)
 
-    def read_rules(self, site: Site, pod: MutableObject, key: str) -> dict[str, int]:
+    def read_rules(self, site: Site, pod: Object, key: str) -> dict[str, int]:
         """The entries that have changed since the genesis by now, such as ``shanghaiTime`` and ``blockperiodseconds``."""
         config = self._read_config(site, pod, key)
         transitions = [entry for entries in config.pop("transitions", {}).values() for entry in entries]
@@ -41,7 +41,7 @@ class RuleClock:
                 rules |= transition
         return rules
 
-    def _read_config(self, site: Site, pod: MutableObject, key: str) -> dict[str, Any]:
+    def _read_config(self, site: Site, pod: Object, key: str) -> dict[str, Any]:
         call = _CALL.search("\n".join(pod["spec"]["containers"][0].get("args") or ()))
         if call is None:
             return {}

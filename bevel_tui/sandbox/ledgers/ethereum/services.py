@@ -6,20 +6,15 @@ import json
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
 
 from bevel_tui.records.objects import JsonView, Pod
-from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode, answer
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode, answer, build_error
 from bevel_tui.sandbox.ledgers.ethereum.managers import known_keys, manager_in
-from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, PlatformServices
+from bevel_tui.sandbox.ledgers.ethereum.programs import build_request
+from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
 
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.workloads.shared_state import Component, World
-
-_JSON = "application/json"
 #: seconds for `eth_getLogs`, which reads every block of its range
 _LOG_SEARCH = 5.0
-_NO_JSON = {"jsonrpc": "2.0", "id": None, "error": {"code": -32700, "message": "Parse error"}}
 _SEND = "eth_sendRawTransaction"
 #: Besu's names for the errors of a transaction, by their message [RpcErrorType.java]
 _ERROR_TYPES = {
@@ -47,18 +42,19 @@ def _answer_rpc(world: World, component: Component, method: str, path: str, body
     try:
         request = json.loads(body)
     except ValueError:
-        return HttpAnswer(400, json.dumps(_NO_JSON).encode(), _JSON)
-    if isinstance(request, dict) and request.get("method") == _SEND:
-        return HttpAnswer(200, json.dumps(_take_transaction(world, component, request)).encode(), _JSON)
-    seconds = _LOG_SEARCH if isinstance(request, dict) and request.get("method") == "eth_getLogs" else 0.0
-    return HttpAnswer(200, json.dumps(answer(world.ledger(Ledger), component, request)).encode(), _JSON, seconds)
+        return answer_json(build_error(None, -32700, "Parse error"), 400)
+    called = request.get("method") if isinstance(request, dict) else None
+    if called == _SEND:
+        return answer_json(_take_transaction(world, component, request))
+    seconds = _LOG_SEARCH if called == "eth_getLogs" else 0.0
+    return answer_json(answer(world.ledger(Ledger), component, request), seconds=seconds)
 
 
 def _take_transaction(world: World, component: Component, request: Mapping[str, object]) -> Mapping[str, object]:
     ledger = world.ledger(Ledger)
-    node = ledger.node(component.site, dict(component.pod))
+    node = ledger.node(component.site, component.pod)
     if refusal := _find_refusal(ledger, node) if node else "":
-        reply = {"jsonrpc": "2.0", "id": request.get("id"), "error": {"code": -32000, "message": refusal}}
+        reply = build_error(request.get("id"), -32000, refusal)
     else:
         reply = answer(ledger, component, request)
     message = JsonView(reply).text("error", "message")
@@ -87,9 +83,7 @@ def _write_request_counts(world: World, component: Component) -> list[str]:
 
 
 def _answer_tessera(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
-    if path == "/upcheck":
-        return HttpAnswer(200, b"I'm up!")
-    return HttpAnswer(200, json.dumps({"simulated": True}).encode(), _JSON)
+    return HttpAnswer(200, b"I'm up!") if path == "/upcheck" else answer_json({"simulated": True})
 
 
 def _own_and_known_keys(world: World, component: Component) -> str | None:
@@ -101,15 +95,14 @@ def _own_and_known_keys(world: World, component: Component) -> str | None:
 
 
 def _height_and_peers(world: World, component: Component) -> str:
-    methods = ((1, "eth_blockNumber"), (2, "net_peerCount"))
-    calls = [{"jsonrpc": "2.0", "id": number, "method": method, "params": []} for number, method in methods]
+    calls = [build_request("eth_blockNumber"), build_request("net_peerCount", number=2)]
     return json.dumps(answer(world.ledger(Ledger), component, calls), separators=(",", ":"))
 
 
 def _list_peers(world: World, component: Component) -> str | None:
     """The answer of a node's proxy to a probe pod."""
     ledger = world.ledger(Ledger)
-    node = ledger.node(component.site, dict(component.pod))
+    node = ledger.node(component.site, component.pod)
     if node is None:
         return None
     return f"own={node.key.public[:16]};peers={','.join(peer.key.public[:16] for peer in ledger.peers(node))}"
@@ -142,12 +135,8 @@ def answer_metrics(world: World, component: Component, method: str, path: str, b
 
 def _read_facts(world: World, component: Component) -> dict[str, int] | None:
     """The node's state as its JSON-RPC interface reports it. None while it has no chain."""
-    methods: tuple[tuple[str, list[Any]], ...] = (
-        ("eth_blockNumber", []),
-        ("net_peerCount", []),
-        ("eth_getBlockByNumber", ["latest", False]),
-    )
-    calls = [{"jsonrpc": "2.0", "id": 1, "method": method, "params": params} for method, params in methods]
+    newest_block = build_request("eth_getBlockByNumber", "latest", False)
+    calls = [build_request("eth_blockNumber"), build_request("net_peerCount"), newest_block]
     height, peers, block = (reply.get("result") for reply in answer(world.ledger(Ledger), component, calls))
     if height is None or peers is None or block is None:
         return None

@@ -36,15 +36,8 @@ def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
     common = {"hash": hash_bytes(data), "type": "0x0"}
     if len(data) == 64:
         quantities = {"nonce": "0x0", "gasPrice": "0x0", "gas": hex(_TRANSFER_GAS * 2), "value": "0x0", "v": "0x1b"}
-        return {
-            **common,
-            **quantities,
-            "from": f"0x{sender.address}",
-            "to": _MARKER,
-            "input": raw,
-            "r": "0x1",
-            "s": "0x1",
-        }
+        addresses = {"from": f"0x{sender.address}", "to": _MARKER}
+        return {**common, **quantities, **addresses, "input": raw, "r": "0x1", "s": "0x1"}
     kind = data[0] if data[:1] in (b"\x01", b"\x02") else 0
     fields = decode(data[1:] if kind else data)
     *signed, v, r, s = fields

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, digest
 from bevel_tui.sandbox.workloads.connections import is_hung, reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
+from bevel_tui.sandbox.workloads.pod_requirements import environment
 from bevel_tui.sandbox.workloads.service_backends import of_pod
-from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 PEER_PORT, ORDERER_PORT, COUCHDB_PORT = 7051, 7050, 5984
 
@@ -25,19 +26,29 @@ class RunningNode(NamedTuple):
         """The digest of the certificate at ``host:port``. None without an answer."""
         host, _, port = address.partition(":")
         component = reached(world, self.site, self.pod["metadata"]["namespace"], host, int(port))
-        return digest(component.certificate) if component is not None and component.certificate else None
+        return identify_component(component)
+
+    def read_settings(self) -> dict[str, str]:
+        """The variables of all its containers."""
+        environments = (
+            environment(self.site.view, self.pod, container) for container in self.pod["spec"]["containers"]
+        )
+        return {name: text for variables in environments for name, text in variables.items()}
+
+
+def identify_component(component: Component | None) -> str | None:
+    """The digest of a component's certificate. None without a component or a certificate."""
+    return digest(component.certificate) if component is not None and component.certificate else None
 
 
 def running_nodes(world: World, port: int) -> dict[str, RunningNode]:
     """The running peers or orderers, by their certificate's digest."""
-    return {entry[0]: entry[1] for site in world.sites.values() for entry in _nodes_at_port(world, site, port)}
-
-
-def _nodes_at_port(world: World, site: Site, port: int) -> Iterator[tuple[str, RunningNode]]:
-    for pod in site.view.all("Pod"):
+    nodes = {}
+    for site, pod in world.list_pods():
         component = of_pod(world, site, pod, port) if is_ready(pod) else None
         if component is not None and component.certificate and not is_hung(world, component):
-            yield digest(component.certificate), RunningNode(site, pod)
+            nodes[digest(component.certificate)] = RunningNode(site, pod)
+    return nodes
 
 
 def find_quorum(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode], one: str) -> list[str]:
@@ -55,9 +66,8 @@ def find_quorum(world: World, channel: SimulatedChannel, orderers: Mapping[str, 
 def find_leader(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode]) -> str | None:
     """The certificate's digest of a channel's Raft leader. None if no group of connected consenters has a majority."""
     for consenter in channel.consenters.values():
-        group = find_quorum(world, channel, orderers, consenter)
-        if 2 * len(group) > len(channel.consenters):
-            return group[0]
+        if leader := channel.choose_leader(find_quorum(world, channel, orderers, consenter)):
+            return leader
     return None
 
 

@@ -61,9 +61,7 @@ async def _open_database(context: PodContext) -> Database:
 
 async def start_ca(context: PodContext) -> None:
     """The start of a CA. It registers its administrator, but keeps the password of one that it knows."""
-    login = re.search(r'(?:start -b |_BOOT=")([^:\s]+):([^"\s]+)', context.args)
-    if login is None:
-        raise context.fail("Error: The '-b user:pass' option is required")
+    login = context.search(r'(?:start -b |_BOOT=")([^:\s]+):([^"\s]+)', "Error: The '-b user:pass' option is required")
     (await _open_database(context)).passwords.setdefault(login[1], expand_variables(context, login[2]))
 
 
@@ -83,10 +81,9 @@ async def set_passwords(context: PodContext) -> None:
 async def _log_in(context: PodContext) -> Database | None:
     """The database of the CA that a script calls. None after a refusal, which is in the log."""
     trust = context.files.get("/keys/ca.crt", b"")
-    host, _, port = context.env["CA_ADDRESS"].partition(":")
     database, password = find_database(context.world, trust), context.text("/keys/password")
     try:
-        await context.tls(host, int(port), trust, purpose="Error: POST failure of request")
+        await context.connect(context.env["CA_ADDRESS"], trust, "Error: POST failure of request")
         has_certificate = not password and context.files.get("/keys/admin.crt") in database.issued
         if not has_certificate and not database.accepts(context.env["CA_ADMIN"], password):
             raise context.fail(REFUSED)
@@ -118,7 +115,7 @@ async def list_certificates(context: PodContext) -> None:
 async def revoke_certificates(context: PodContext) -> None:
     """``renewal/revocation_job.sh``."""
     if (database := await _log_in(context)) is not None:
-        for task in context.pod["spec"]["containers"][0]["args"]:
+        for task in context.arguments:
             _revoke_subject(context, database, *task.split(" ", 1))
     context.log(f"{MARK} end")
 

@@ -19,15 +19,9 @@ from collections.abc import Sequence
 from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
 from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, KEPT_APPROVAL_LINE, read_sequence_lines
-from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, RunningNode, running_nodes
-from bevel_tui.sandbox.ledgers.fabric.channels import peer_certificate
-from bevel_tui.sandbox.ledgers.fabric.ledgers import (
-    InstalledPackage,
-    Ledgers,
-    SimulatedChannel,
-    SimulatedDefinition,
-    digest,
-)
+from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode, running_nodes
+from bevel_tui.sandbox.ledgers.fabric.channels import connect_peer, require_msp
+from bevel_tui.sandbox.ledgers.fabric.ledgers import InstalledPackage, Ledgers, SimulatedChannel, SimulatedDefinition
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call, write_definition
 from bevel_tui.sandbox.workloads.connections import is_hung
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -41,29 +35,24 @@ def _package_label(context: PodContext) -> str:
     return f"{context.env.get('CHAINCODE_NAME', '')}_{context.env.get('CHAINCODE_VERSION', '')}"
 
 
-def _read_certificate(context: PodContext, file: str = "admin/msp/tlscacerts/tlsca.crt") -> bytes:
-    """A certificate from the administrator's MSP. The peer command does not start without one."""
-    for part in ("cacerts/ca.crt", "keystore/server.key", "signcerts/server.crt"):
-        if b"BEGIN" not in context.files.get(f"{_FOLDER}/admin/msp/{part}", b""):
-            raise context.fail(
-                "Error: error getting endorser client: Cannot run peer because error when setting up MSP of type bccsp "
-                f"from directory {_FOLDER}/admin/msp: could not load a valid {part.partition('/')[0]}"
-            )
-    return context.files.get(f"{_FOLDER}/{file}", b"")
+async def _connect_own_peer(
+    context: PodContext, variable: str = "CORE_PEER_ADDRESS", ca: str = "tlscacerts/tlsca.crt"
+) -> str:
+    """Connect to the peer in a variable, with a CA certificate of the administrator's MSP."""
+    require_msp(context, f"{_FOLDER}/admin/msp", "error getting endorser client")
+    trust = context.files.get(f"{_FOLDER}/admin/msp/{ca}", b"")
+    return await _connect_peer(context, context.env.get(variable, ""), trust)
 
 
 async def _connect_peer(context: PodContext, url: str, trust: bytes) -> str:
-    host, _, port = url.partition(":")
     purpose = f"Error: failed to retrieve endorser client: endorser client failed to connect to {url}"
-    return digest(await peer_certificate(context, host, int(port or 7051), trust, purpose))
+    return await connect_peer(context, url, trust, purpose)
 
 
 async def _connect_orderer(context: PodContext) -> None:
     url = context.env.get("ORDERER_URL", "")
-    host, _, port = url.partition(":")
-    trust = context.files.get(f"{_FOLDER}/orderer/tls/ca.crt", b"")
     purpose = f"Error: failed to create broadcast client: orderer client failed to connect to {url}"
-    await context.tls(host, int(port or 7050), trust, purpose=purpose)
+    await context.connect(url, context.files.get(f"{_FOLDER}/orderer/tls/ca.crt", b""), purpose, ORDERER_PORT)
 
 
 # ---------------------------------------------------------------- packages
@@ -72,7 +61,7 @@ async def _connect_orderer(context: PodContext) -> None:
 async def install(context: PodContext) -> None:
     """installchaincode: peer0's Job builds the package, and the Jobs of other peers fetch it from peer0."""
     label = _package_label(context)
-    peer = await _connect_peer(context, context.env.get("PEER_ADDRESS", ""), _read_certificate(context))
+    peer = await _connect_own_peer(context, "PEER_ADDRESS")
     installed = context.world.ledger(Ledgers).installed.setdefault(peer, {})
     source = _find_source(context)
     if label in installed:
@@ -80,11 +69,10 @@ async def install(context: PodContext) -> None:
         return
     if context.env.get("PEER_NAME") == "peer0":
         context.log("Packaging chaincode for the first peer")
-        package = InstalledPackage(
-            f"{label}:{hashlib.sha256(f'{context.namespace} {source} {label}'.encode()).hexdigest()}"
-        )
+        checksum = hashlib.sha256(f"{context.namespace} {source} {label}".encode()).hexdigest()
+        package = InstalledPackage(f"{label}:{checksum}")
     else:
-        first = await _connect_peer(context, context.env.get("PEER0_ADDRESS", ""), _read_certificate(context))
+        first = await _connect_own_peer(context, "PEER0_ADDRESS")
         fetched = context.world.ledger(Ledgers).installed.get(first, {}).get(label)
         context.log(f"Package Id Extracted {fetched.id if fetched else ''}")
         if fetched is None:
@@ -98,10 +86,8 @@ async def install(context: PodContext) -> None:
 
 def _find_source(context: PodContext) -> str:
     """The repository that the script clones."""
-    match = re.search(r"git clone https://([^:\s]*):\$git_password@(\S+) -b (\S+)", context.args)
-    if match is None:
-        raise context.fail("fatal: repository '' does not exist", 128)
-    user, url, branch = match.groups()
+    clone = r"git clone https://([^:\s]*):\$git_password@(\S+) -b (\S+)"
+    user, url, branch = context.search(clone, "fatal: repository '' does not exist", 128).groups()
     if user not in {"", "user"} and not context.files.get(f"{_FOLDER}/user_cred", b"").strip():
         raise context.fail(f"Cloning into 'chaincode'...\nfatal: Authentication failed for 'https://{url}/'", 128)
     return f"{url} {branch}"
@@ -110,9 +96,7 @@ def _find_source(context: PodContext) -> str:
 async def install_external(context: PodContext) -> None:
     """instextcc: install a package with the server's address. The peer needs a suitable builder."""
     label = _package_label(context)
-    peer = await _connect_peer(
-        context, context.env.get("CORE_PEER_ADDRESS", ""), _read_certificate(context, "admin/msp/cacerts/ca.crt")
-    )
+    peer = await _connect_own_peer(context, ca="cacerts/ca.crt")
     installed = context.world.ledger(Ledgers).installed.setdefault(peer, {})
     if label in installed:
         context.log(f"chaincode {label} is installed, skipping... ")
@@ -196,7 +180,7 @@ def _read_definition(context: PodContext, channel: SimulatedChannel) -> Simulate
 async def approve(context: PodContext) -> None:
     """approvechaincode: approve a definition for the package at the organization's peer."""
     name, label = context.env.get("CHAINCODE_NAME", ""), _package_label(context)
-    peer = await _connect_peer(context, context.env.get("CORE_PEER_ADDRESS", ""), _read_certificate(context))
+    peer = await _connect_own_peer(context)
     channel = _find_channel(context, peer)
     definition = _read_definition(context, channel)
     approvals = channel.approvals.setdefault((name, definition.sequence), {})
@@ -238,9 +222,7 @@ async def approve(context: PodContext) -> None:
             f"be sequence {expected}\nChaincode approve failed."
         )
     approvals[member] = definition
-    write_definition(
-        context, channel, "ApproveChaincodeDefinitionForMyOrg", name, definition.version, definition.sequence, [peer]
-    )
+    write_definition(context, channel, "ApproveChaincodeDefinitionForMyOrg", name, definition, [peer])
     holders |= own_peers & channel.peers
     context.log("Chaincode approve was successful.")
 
@@ -269,7 +251,7 @@ async def _connect_endorsers(context: PodContext) -> list[tuple[str, str]]:
 async def commit(context: PodContext) -> None:
     """commitchaincode: needs the approval of this definition by a majority of the channel's organizations."""
     name = context.env.get("CHAINCODE_NAME", "")
-    peer = await _connect_peer(context, context.env.get("CORE_PEER_ADDRESS", ""), _read_certificate(context))
+    peer = await _connect_own_peer(context)
     channel = _find_channel(context, peer)
     definition = _read_definition(context, channel)
     if channel.committed.get(name) == definition:
@@ -291,10 +273,7 @@ async def commit(context: PodContext) -> None:
     if len(endorsers) * 2 <= len(channel.members):
         raise context.fail("Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
     channel.committed[name] = definition
-    peers = [endorser for _, endorser in endorsers]
-    write_definition(
-        context, channel, "CommitChaincodeDefinition", name, definition.version, definition.sequence, peers
-    )
+    write_definition(context, channel, "CommitChaincodeDefinition", name, definition, [peer for _, peer in endorsers])
     context.log("committed with status (VALID)")
 
 
@@ -314,7 +293,8 @@ async def invoke(context: PodContext) -> None:
     if not definition.init_required:
         raise context.fail(f"{failed}\"chaincode '{name}' does not require initialization but called as init\"")
     for _, peer in endorsers:
-        call_chaincode(context, name, definition, peer, failed)
+        if problem := find_launch_problem(context.world, name, definition, peer):
+            raise context.fail(f'{failed}"error in simulation: {problem}"')
     if channel.initialized.get(name) == definition.sequence:
         refused = f"{failed}\"chaincode '{name}' is already initialized but called as init\""
         if INIT_ONCE_LINE not in context.args:
@@ -350,12 +330,6 @@ def _read_arguments(context: PodContext) -> list[str]:
             f"Error: chaincode argument error: invalid character {text[:1]!r} looking for beginning of value"
         ) from None
     return [str(argument) for argument in arguments]
-
-
-def call_chaincode(context: PodContext, name: str, definition: SimulatedDefinition, peer: str, failed: str) -> None:
-    """Call the chaincode on a peer. Raises ContainerFailed with `failed` and the peer's message."""
-    if problem := find_launch_problem(context.world, name, definition, peer):
-        raise context.fail(f'{failed}"error in simulation: {problem}"')
 
 
 def find_launch_problem(world: World, name: str, definition: SimulatedDefinition, peer: str) -> str:

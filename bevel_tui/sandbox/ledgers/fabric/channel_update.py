@@ -6,12 +6,11 @@ The update is JSON. The administrator's certificate identifies a signer, as for 
 from __future__ import annotations
 
 import base64
-import binascii
 import json
 from typing import Any
 
 from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
-from bevel_tui.sandbox.ledgers.fabric.channels import channel_of
+from bevel_tui.sandbox.ledgers.fabric.channels import channel_of, require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -21,7 +20,8 @@ async def update(context: PodContext) -> None:
     """channel-update, and the object that `keep` stores afterwards."""
     name, member = context.env.get("CHANNEL_NAME", ""), context.env.get("MEMBER", "")
     joins = context.env.get("JOINS") == "true"
-    admin = _administrator_hash(context)
+    require_msp(context, "/crypto/msp", "error getting endorser client for channel")
+    admin = digest(context.files["/crypto/msp/signcerts/server.crt"])
     handed = next((d for p, d in context.files.items() if p.startswith("/handed/")), None)
     if not joins and member == context.env.get("CORE_PEER_LOCALMSPID") and handed == NOTHING.encode():
         context.log(f"Nothing to do: {member} is not in {name}.")
@@ -31,11 +31,8 @@ async def update(context: PodContext) -> None:
     orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
     if leaver := context.env.get("ORDERER_NAME", ""):
         orderer = next((address for address in channel.consenters if address.startswith(f"{leaver}.")), leaver)
-    batch = {
-        key: item
-        for value in json.loads(context.env.get("BATCH", "{}")).values()
-        for key, item in value["value"].items()
-    }
+    batch_values = json.loads(context.env.get("BATCH", "{}")).values()
+    batch = {key: item for value in batch_values for key, item in value["value"].items()}
     subject = "its batch settings" if batch else orderer or member
     if batch:
         is_done = batch.items() <= channel.batch.items()
@@ -49,14 +46,8 @@ async def update(context: PodContext) -> None:
         document = _read_update(context, handed)
     else:
         header = {"channel": name, "member": member, "joins": joins, "orderer": orderer, "sequence": channel.sequence}
-        document = {
-            "simulated": True,
-            "batch": batch,
-            "leaver": leaver,
-            **header,
-            **_make_change(context, member, orderer, joins),
-            "signatures": {},
-        }
+        change = _make_change(context, member, orderer, joins)
+        document = {"simulated": True, "batch": batch, "leaver": leaver, **header, **change, "signatures": {}}
     if tuple(document[key] for key in ("channel", "member", "joins", "orderer")) != (name, member, joins, orderer):
         raise context.fail(f"The update of {name} changes something else than {subject}: not signed.")
     document["signatures"][context.env.get("CORE_PEER_LOCALMSPID", "")] = admin
@@ -65,17 +56,6 @@ async def update(context: PodContext) -> None:
     else:
         context.log(f"{context.env.get('CORE_PEER_LOCALMSPID')} has signed the update of {name}.")
     await _store_update(context, base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode())
-
-
-def _administrator_hash(context: PodContext) -> str:
-    """The hash of the administrator's certificate. The peer command does not start without a complete MSP."""
-    for part in ("cacerts/ca.crt", "keystore/server.key", "signcerts/server.crt"):
-        if b"BEGIN" not in context.files.get(f"/crypto/msp/{part}", b""):
-            raise context.fail(
-                "Error: error getting endorser client for channel: Cannot run peer because error when setting up MSP of "
-                f"type bccsp from directory /crypto/msp: could not load a valid {part.partition('/')[0]}"
-            )
-    return digest(context.files["/crypto/msp/signcerts/server.crt"])
 
 
 def _make_change(context: PodContext, member: str, orderer: str, joins: bool) -> dict[str, Any]:
@@ -103,11 +83,7 @@ def _make_change(context: PodContext, member: str, orderer: str, joins: bool) ->
 def _read_update(context: PodContext, handed: bytes) -> dict[str, Any]:
     if handed.strip() == NOTHING.encode():
         raise context.fail("The update that was handed over is empty.")
-    try:
-        document: dict[str, Any] = json.loads(base64.b64decode(handed))
-    except (ValueError, binascii.Error):
-        raise context.fail("configtxlator: error: Error decoding: error unmarshalling: unexpected EOF") from None
-    return document
+    return context.decode_json(handed, "configtxlator: error: Error decoding: error unmarshalling: unexpected EOF")
 
 
 def _submit_update(context: PodContext, channel: SimulatedChannel, document: dict[str, Any]) -> None:

@@ -7,16 +7,16 @@ The `World` stores the joined orderers and peers by their TLS certificates, beca
 from __future__ import annotations
 
 import base64
-import binascii
 import json
-from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any
 
 from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
-from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext, find_file
 
 _NO_HEADER = "Error: Invalid channel create transaction : bad header"
 
@@ -25,14 +25,13 @@ async def orderer_trust(context: PodContext, name: str) -> bytes:
     """The certificate (PEM) of the orderer in a peer command, after its verification."""
     url = context.env.get("ORDERER_URL", "")
     trust = next((d for p, d in context.files.items() if "/orderer/tls/" in p), b"")
-    host, _, port = url.partition(":")
     failed = f"Error: failed to create deliver client for orderer: orderer client failed to connect to {url}"
     missing = f"Error: genesis block file not found open {name}.block: no such file or directory"
     if b"BEGIN CERTIFICATE" not in trust:
         raise context.fail(
             f"Error: failed to load config for OrdererClient: unable to load orderer.tls.rootcert.file\n{missing}"
         )
-    return await context.tls(host, int(port or 7050), trust, purpose=failed)
+    return await context.connect(url, trust, failed, ORDERER_PORT)
 
 
 async def channel_of(context: PodContext, authority: bytes) -> SimulatedChannel:
@@ -63,10 +62,14 @@ async def administrator_ca(context: PodContext) -> bytes:
     return admin_msp.get("tlscacerts", b"")
 
 
-async def _read_signer(context: PodContext) -> bytes:
-    """The administrator's certificate."""
-    admin_msp = await context.read("Secret", "admin-msp", quiet=True)
-    return (admin_msp or {}).get("signcerts", b"")
+def require_msp(context: PodContext, folder: str, failure: str) -> None:
+    """The peer command does not start without a complete MSP. Raises ContainerFailed."""
+    for part in ("cacerts/ca.crt", "keystore/server.key", "signcerts/server.crt"):
+        if b"BEGIN" not in context.files.get(f"{folder}/{part}", b""):
+            raise context.fail(
+                f"Error: {failure}: Cannot run peer because error when setting up MSP of type bccsp from directory "
+                f"{folder}: could not load a valid {part.partition('/')[0]}"
+            )
 
 
 async def join(context: PodContext) -> None:
@@ -85,16 +88,15 @@ async def join(context: PodContext) -> None:
 
 async def _connect_peer(context: PodContext, trust: bytes) -> str:
     url = context.env.get("CORE_PEER_ADDRESS", "")
-    host, _, port = url.partition(":")
     purpose = f"Error: error getting endorser client for channel: endorser client failed to connect to {url}"
-    return digest(await peer_certificate(context, host, int(port or 7051), trust, purpose))
+    return await connect_peer(context, url, trust, purpose)
 
 
-async def peer_certificate(context: PodContext, host: str, port: int, trust: bytes, purpose: str) -> bytes:
-    """The certificate of a peer. A script with the patch repeats the connection every second for up to a minute."""
+async def connect_peer(context: PodContext, url: str, trust: bytes, purpose: str) -> str:
+    """The digest of a peer's certificate. A script with the patch repeats the connection every second for up to a minute."""
     for attempts_left in range(60 if PEER_WAIT_LINE in context.args else 0, -1, -1):
         try:
-            return await context.tls(host, port, trust, purpose=purpose)
+            return digest(await context.connect(url, trust, purpose, PEER_PORT))
         except ContainerFailed as failure:
             if not attempts_left or ": dial tcp" not in failure.message:
                 raise
@@ -114,15 +116,12 @@ async def anchor(context: PodContext) -> None:
         _anchor_transaction(context)
     if peer not in channel.peers:
         context.log("the peer has not joined the channel: its anchor is set all the same")
-    host, member = (
-        context.env.get("CORE_PEER_ADDRESS", "").partition(":")[0],
-        context.env.get("CORE_PEER_LOCALMSPID", ""),
-    )
+    host = context.env.get("CORE_PEER_ADDRESS", "").partition(":")[0]
+    member = context.env.get("CORE_PEER_LOCALMSPID", "")
     if host not in channel.anchors:
         channel.anchors.add(host)
-        write_configuration(
-            context, channel, [f"Application/{member}/AnchorPeers"], [member], await _read_signer(context)
-        )
+        signer = (await context.read("Secret", "admin-msp", quiet=True) or {}).get("signcerts", b"")
+        write_configuration(context, channel, [f"Application/{member}/AnchorPeers"], [member], signer)
     context.log("Successfully submitted channel update")
 
 
@@ -130,8 +129,6 @@ def _anchor_transaction(context: PodContext) -> None:
     """2.2: the genesis Job has created the update, which is mounted as a file."""
     transaction = decode_transaction(context, "anchors.tx.json")
     name, member = context.env.get("CHANNEL_NAME"), context.env.get("CORE_PEER_LOCALMSPID")
-    if transaction.get("channel") != name:
-        raise context.fail(f"Error: mismatched channel ID {name} != {transaction.get('channel')}")
     if transaction.get("organization") != member:
         raise context.fail(
             "Error: got unexpected status: BAD_REQUEST -- error applying config update to existing channel "
@@ -141,13 +138,12 @@ def _anchor_transaction(context: PodContext) -> None:
 
 
 def decode_transaction(context: PodContext, file: str) -> dict[str, Any]:
-    """A transaction from the mounted channel artifacts. An empty one has no header."""
-    data = next((d for p, d in context.files.items() if p.endswith(f"/{file}")), b"")
-    try:
-        found: dict[str, Any] = json.loads(base64.b64decode(data))
-    except (ValueError, binascii.Error):
-        raise context.fail(_NO_HEADER) from None
-    return found
+    """A transaction for the Job's channel from the mounted artifacts. An empty one has no header."""
+    transaction = context.decode_json(find_file(context.files, f"/{file}"), _NO_HEADER)
+    name = context.env.get("CHANNEL_NAME", "")
+    if transaction.get("channel") != name:
+        raise context.fail(f"Error: mismatched channel ID {name} != {transaction.get('channel')}")
+    return transaction
 
 
 async def create(context: PodContext) -> None:
@@ -162,8 +158,6 @@ async def create(context: PodContext) -> None:
         return
     context.log(f"Creating Channel {name}")
     transaction = decode_transaction(context, "channeltx_base64")
-    if transaction.get("channel") != name:
-        raise context.fail(f"Error: mismatched channel ID {name} != {transaction.get('channel')}")
     system = _find_system_block(context, digest(orderer))
     if context.env.get("CORE_PEER_LOCALMSPID") not in system["consortium"]:
         raise context.fail("Error: got unexpected status: FORBIDDEN -- implicit policy evaluation failed")
@@ -174,7 +168,7 @@ async def create(context: PodContext) -> None:
                 f"channel '{name}', could not successfully apply update to template configuration: Attempted to "
                 f"include member {member} which is not in the consortium"
             )
-    if _count_holders(context, system) * 2 <= len(system["consenters"]):
+    if _read_system_blocks(context).count(system) * 2 <= len(system["consenters"]):
         raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
     block = {
         **{key: system[key] for key in ("simulated", "orderer", "consenters", "organizations")},
@@ -191,22 +185,14 @@ def _read_system_blocks(context: PodContext) -> list[dict[str, Any]]:
     """The system channel's block of every orderer that has started with one."""
     system_blocks = []
     for files in context.world.mounted.values():
-        data = next((d for p, d in files.items() if p.endswith("/genesis.block.base64")), None)
-        if data is not None:
-            try:
-                system_blocks.append(json.loads(base64.b64decode(data)))
-            except (ValueError, binascii.Error):
-                continue
+        with suppress(ValueError):
+            system_blocks.append(json.loads(base64.b64decode(find_file(files, "/genesis.block.base64"))))
     return system_blocks
 
 
-def _find_system_block(context: PodContext, orderer: str) -> Mapping[str, Any]:
+def _find_system_block(context: PodContext, orderer: str) -> dict[str, Any]:
     for block in _read_system_blocks(context):
         if orderer in {c["certificate"] for c in block.get("consenters", ())}:
             return block
     raise context.fail("Error: got unexpected status: NOT_FOUND -- channel creation request not allowed because the "
                        "orderer system channel is not defined")  # fmt: skip
-
-
-def _count_holders(context: PodContext, system: Mapping[str, Any]) -> int:
-    return sum(block == system for block in _read_system_blocks(context))

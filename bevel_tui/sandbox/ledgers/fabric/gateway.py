@@ -83,15 +83,8 @@ def _read_call(world: World, component: Component, signed: bytes, proposal_paylo
         raise GrpcError(
             Status.FAILED_PRECONDITION, f"No metadata was found for chaincode {name} in channel {channel_name}"
         )
-    return _Call(
-        channel,
-        channel_name,
-        read_text(header, 1, 5),
-        creator,
-        name,
-        definition,
-        read_fields(read_bytes(specification, 3)).get(1, []),
-    )
+    arguments = read_fields(read_bytes(specification, 3)).get(1, [])
+    return _Call(channel, channel_name, read_text(header, 1, 5), creator, name, definition, arguments)
 
 
 def _find_peers(
@@ -107,9 +100,8 @@ def _find_peers(
         if peer not in call.channel.peers or not can_connect(component.site, node.site):
             continue
         msp, _ = identify_node(world, peer, blocks.PEER_PORT)
-        if world.active_faults.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT) or (
-            targets and msp not in targets
-        ):
+        is_hung = world.active_faults.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT)
+        if is_hung or (targets and msp not in targets):
             continue
         if problem := _find_lookup_error(world, component, node) or _simulate_call(world, call, peer, node):
             refusals.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, problem)))
@@ -144,9 +136,8 @@ def _refuse(refusals: list[bytes], status: Status = Status.ABORTED) -> GrpcError
         return GrpcError(
             Status.FAILED_PRECONDITION, "no combination of peers can be derived which satisfy the endorsement policy"
         )
-    if any(
-        b"chaincode registration failed" in refusal for refusal in refusals
-    ):  # the peer still waits for the right one
+    # the peer still waits for the right server
+    if any(b"chaincode registration failed" in refusal for refusal in refusals):
         return GrpcError(Status.DEADLINE_EXCEEDED, "endorsement timeout expired while collecting endorsements")
     message = "failed to collect enough transaction endorsements, see attached details for more info"
     details = [(3, encode((1, "type.googleapis.com/gateway.ErrorDetail"), (2, refusal))) for refusal in refusals]
@@ -183,12 +174,8 @@ def _answer_call(world: World, call: _Call) -> bytes:
     elif (call.chaincode, call.arguments[:1]) == ("cscc", [b"GetChannelConfig"]):
         payload = _encode_config(world, call.channel)
     elif (call.chaincode, call.arguments[:1]) == ("_lifecycle", [b"QueryChaincodeDefinitions"]):
-        payload = encode(
-            *(
-                (1, encode((1, name), (2, one.sequence), (3, one.version)))
-                for name, one in call.channel.committed.items()
-            )
-        )
+        for name, definition in call.channel.committed.items():
+            payload += encode((1, encode((1, name), (2, definition.sequence), (3, definition.version))))
     return encode((1, 200), (3, payload))
 
 

@@ -4,17 +4,15 @@
 from __future__ import annotations
 
 import base64
-import binascii
-import hashlib
 import json
 import re
 from typing import Any
 
 import yaml
 
-from bevel_tui.records.objects import JsonView
+from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest, hash_text
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 _ABSENT = "Certficates absent in kuberenetes secrets"  # so spelled in the chart's script
@@ -44,9 +42,8 @@ async def genesis(context: PodContext) -> None:
 
 
 async def _write_config_map(context: PodContext, name: str, document: dict[str, object]) -> None:
-    if await context.read("ConfigMap", name) is None:
-        encoded = base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode()
-        await context.write("ConfigMap", name, {f"{name}_base64": encoded})
+    encoded = base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode()
+    await context.write_missing("ConfigMap", name, {f"{name}_base64": encoded})
 
 
 async def _write_definition(context: PodContext, name: str, members: dict[str, dict[str, object]]) -> None:
@@ -54,14 +51,18 @@ async def _write_definition(context: PodContext, name: str, members: dict[str, d
     (msp,) = _find_names(rf"-printOrg (\S+) > {name}_new", context)
     if name not in members or _read_owners(context).get(msp) != name:
         raise context.fail(f"[common.tools.configtxgen] doPrintOrg -> FATA Organization {msp} not found")
-    member = members[name]
-    document = {
-        "simulated": True,
-        "organization": msp,
-        **{k: member[k] for k in ("ca", "authority", "admin", "config")},
-    }
-    if await context.read("ConfigMap", f"{name}-new-data") is None:
-        await context.write("ConfigMap", f"{name}-new-data", {f"{name}-new-data": json.dumps(document, sort_keys=True)})
+    document = json.dumps({"simulated": True, "organization": msp, **_describe_member(members[name])}, sort_keys=True)
+    await context.write_missing("ConfigMap", f"{name}-new-data", {f"{name}-new-data": document})
+
+
+def _describe_member(member: Object) -> dict[str, object]:
+    return {key: member[key] for key in ("ca", "authority", "admin", "config")}
+
+
+def _find_profile(context: PodContext, profiles: Object, channel: str) -> JsonView:
+    if profiles.get(channel) is None:
+        raise context.fail(f"[common.tools.configtxgen.localconfig] Load -> PANI Could not find profile: {channel}")
+    return JsonView(profiles[channel])
 
 
 async def _write_transactions(
@@ -69,31 +70,25 @@ async def _write_transactions(
 ) -> None:
     """2.2: the system channel's block, and for each channel the transactions that create it and set anchors."""
     system = JsonView(profiles).part("OrdererGenesis")
-    consortiums = {
-        name: [o["Name"] for o in consortium["Organizations"]]
-        for name, consortium in system.part("Consortiums").items()
-    }
     if _find_names(r"writeSafeSecret (syschannel)-genesis", context):
         context.log("version 2.2.x syschannel genesis")
-        consortium = [member for organization_names in consortiums.values() for member in organization_names]
-        block = _make_block(
-            context, "OrdererGenesis", {"OrdererGenesis": {**system, "Consortium": consortium}}, members
-        )
-        await _write_config_map(
-            context, "syschannel-genesis", {**block, "channel": "syschannel", "consortium": consortium}
-        )
+        consortium = [o["Name"] for entry in system.part("Consortiums").values() for o in entry["Organizations"]]
+        system_profiles = {"OrdererGenesis": {**system, "Consortium": consortium}}
+        block = _make_block(context, "OrdererGenesis", system_profiles, members)
+        block |= {"channel": "syschannel", "consortium": consortium}
+        await _write_config_map(context, "syschannel-genesis", block)
     for channel in _find_names(r"writeSafeSecret (\S+)-channeltx \1\.tx", context):
-        profile = profiles.get(channel)
-        if profile is None:
-            raise context.fail(f"[common.tools.configtxgen.localconfig] Load -> PANI Could not find profile: {channel}")
-        application = JsonView(profile).parts("Application", "Organizations")
+        profile = _find_profile(context, profiles, channel)
+        application = profile.parts("Application", "Organizations")
         names = [o["Name"] for o in application]
         context.log("version 2.2.x")
-        await _write_config_map(
-            context,
-            f"{channel}-channeltx",
-            {"simulated": True, "channel": channel, "consortium": profile.get("Consortium"), "application": names},
-        )
+        document = {
+            "simulated": True,
+            "channel": channel,
+            "consortium": profile.get("Consortium"),
+            "application": names,
+        }
+        await _write_config_map(context, f"{channel}-channeltx", document)
         for organization in application:
             owner = _read_owners(context)[organization["Name"]]
             anchors = [f"{a['Host']}:{a['Port']}" for a in organization.parts("AnchorPeers")]
@@ -113,13 +108,11 @@ def _find_names(pattern: str, context: PodContext) -> list[str]:
 
 async def _read_member(context: PodContext, name: str) -> dict[str, Any]:
     handed = context.files.get(f"/templates/{name}.json")
-    if handed is not None:
-        data = _decode_secret(context, f"{name}.json", handed)
-    else:
-        secret = await context.read("Secret", "admin-msp")
-        if secret is None:
-            raise context.fail(_ABSENT)
-        data = secret
+    data = (
+        await context.read("Secret", "admin-msp") if handed is None else _decode_secret(context, f"{name}.json", handed)
+    )
+    if data is None:
+        raise context.fail(_ABSENT)
     for key in ("admincerts", "cacerts", "tlscacerts"):
         if b"BEGIN CERTIFICATE" not in data.get(key, b""):
             folder = f"/templates/crypto-config/organizations/{name}/msp/{key}"
@@ -128,7 +121,7 @@ async def _read_member(context: PodContext, name: str) -> dict[str, Any]:
                 f"could not load a valid ca certificate from directory {folder}"
             )
     return {
-        "ca": _hash_data(data["cacerts"]),
+        "ca": hash_text(data["cacerts"]),
         "authority": digest(data["cacerts"]),
         "admin": digest(data["admincerts"]),
         "orderers": {},
@@ -141,7 +134,7 @@ def _decode_secret(context: PodContext, name: str, handed: bytes) -> dict[str, b
     try:
         data = json.loads(handed)["data"]
         return {key: base64.b64decode(value) for key, value in data.items()}
-    except (ValueError, KeyError, TypeError, AttributeError, binascii.Error):
+    except (ValueError, KeyError, TypeError, AttributeError):
         raise context.fail(f"jq: error: {name}: Cannot read the handed-over Secret", 5) from None
 
 
@@ -152,7 +145,7 @@ async def _config_digest(context: PodContext, name: str) -> str:
     handed = context.files.get(f"/templates/{name}-config-file.json")
     if handed is not None:
         try:
-            return _hash_data(str(json.loads(handed)["data"]["mspConfig"]).encode())
+            return hash_text(str(json.loads(handed)["data"]["mspConfig"]).encode())
         except (ValueError, KeyError, TypeError):
             raise context.fail(f"jq: error: {name}-config-file.json: no mspConfig", 5) from None
     after = context.args.split(f"/templates/{name}-config-file.json", 1)[1]
@@ -160,7 +153,7 @@ async def _config_digest(context: PodContext, name: str) -> str:
     config_map = await context.read("ConfigMap", f"{match.group(1)}-msp-config") if match else None
     if config_map is None:
         raise context.fail("MSP Config absent in Kuberenetes")
-    return _hash_data(config_map.get("mspConfig", b""))
+    return hash_text(config_map.get("mspConfig", b""))
 
 
 async def _orderer_digest(context: PodContext, orderer: str, owner: str) -> str:
@@ -200,14 +193,12 @@ def _read_owners(context: PodContext) -> dict[str, str]:
 def _make_block(
     context: PodContext, channel: str, profiles: dict[str, Any], members: dict[str, dict[str, Any]]
 ) -> dict[str, object]:
-    profile = profiles.get(channel)
-    if profile is None:
-        raise context.fail(f"[common.tools.configtxgen.localconfig] Load -> PANI Could not find profile: {channel}")
-    ordering = JsonView(profile).part("Orderer")
+    profile = _find_profile(context, profiles, channel)
+    ordering = profile.part("Orderer")
     consenters = ordering.parts("EtcdRaft", "Consenters")
     participants = profile.get("Consortium") if channel == "OrdererGenesis" else None
     if participants is None:
-        participants = [o["Name"] for o in JsonView(profile).parts("Application", "Organizations")]
+        participants = [o["Name"] for o in profile.parts("Application", "Organizations")]
     orderers = [o["Name"] for o in ordering.parts("Organizations")]
     owners = _read_owners(context)
     for name in [*participants, *orderers]:
@@ -226,18 +217,11 @@ def _make_block(
                 "no such file or directory"
             )
         block_consenters.append({"host": consenter["Host"], "port": consenter["Port"], "certificate": certificate})
-    used = {name: members[owners[name]] for name in dict.fromkeys([*participants, *orderers])}
     return {
         "simulated": True,
         "channel": channel,
         "application": participants,
         "orderer": orderers,
         "consenters": block_consenters,
-        "organizations": {
-            name: {key: m[key] for key in ("ca", "authority", "admin", "config")} for name, m in used.items()
-        },
+        "organizations": {name: _describe_member(members[owners[name]]) for name in (*participants, *orderers)},
     }
-
-
-def _hash_data(data: bytes) -> str:
-    return hashlib.sha256(data.strip()).hexdigest()

@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import json
-from collections.abc import Awaitable
 from typing import Any, NamedTuple
 
 from bevel_tui.platforms.fabric.ledger.ledger_script import PEER_FAILURES, SEARCHED
@@ -14,6 +12,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, 
 from bevel_tui.sandbox.ledgers.fabric.metrics import metrics_page
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import print_block
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+from bevel_tui.tasks import gather_or_stop
 
 #: seconds between two looks at a channel, at a peer and at metrics
 _PAUSE, _PEER_PAUSE, _METRICS_PAUSE = 0.25, 2.0, 5.0
@@ -21,16 +20,13 @@ _PAUSE, _PEER_PAUSE, _METRICS_PAUSE = 0.25, 2.0, 5.0
 
 async def simulate(context: PodContext) -> None:
     """Print the same lines as the script: one that follows channels, or one that searches `args`."""
-    searched = context.pod["spec"]["containers"][0].get("args") or ()
-    if searched:
-        await _find_block(context, str(searched[0]))
+    if context.arguments:
+        await _find_block(context, context.arguments[0])
         return
-    tasks: list[Awaitable[None]] = [
-        _follow_channel(context, *entry.split("=")) for entry in context.env["CHANNELS"].split()
-    ]
+    tasks = [_follow_channel(context, *entry.split("=")) for entry in context.env["CHANNELS"].split()]
     if context.env["METRICS"]:
         tasks.append(_print_metrics(context))
-    await asyncio.gather(*tasks)
+    await gather_or_stop(*tasks)
 
 
 class _Answer(NamedTuple):
@@ -43,12 +39,11 @@ class _Answer(NamedTuple):
 
 async def _read_height(context: PodContext, name: str, address: str) -> _Answer:
     """A peer's answer. Raises ContainerFailed."""
-    host, _, port = address.partition(":")
     trust = context.files.get("/keys/msp/tlscacerts/tlsca.crt", b"")
     if b"BEGIN" not in trust:
         raise context.fail("unable to load peer.tls.rootcert.file")
     purpose = f"error getting endorser client for channel: endorser client failed to connect to {address}"
-    peer = digest(await context.tls(host, int(port), trust, purpose=purpose))
+    peer = digest(await context.connect(address, trust, purpose))
     channel = context.world.ledger(Ledgers).channels.get(name)
     running = blocks.running_nodes(context.world, blocks.PEER_PORT)
     if channel is None or peer not in channel.peers or peer not in running:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections import Counter, defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -103,10 +103,19 @@ class SimulatedChannel:
         known = self.authority_keys.get(member)
         return not known or known == digest(authority)
 
+    def choose_leader(self, connected_consenters: Sequence[str]) -> str | None:
+        """The Raft leader among consenters. None if they are no majority."""
+        return connected_consenters[0] if 2 * len(connected_consenters) > len(self.consenters) else None
+
     @property
     def led(self) -> bool:
         """Whether more than half of the consenters run, so that Raft has a leader."""
         return sum(one in self.orderers for one in self.consenters.values()) * 2 > len(self.consenters)
+
+
+def hash_text(data: bytes) -> str:
+    """The SHA-256 of a file, such as a certificate, without the white space around it."""
+    return hashlib.sha256(data.strip()).hexdigest()
 
 
 def digest(pem: bytes) -> str:
@@ -115,7 +124,7 @@ def digest(pem: bytes) -> str:
     try:
         key = x509.load_pem_x509_certificate(pem).public_key()
     except ValueError:
-        return hashlib.sha256(pem.strip()).hexdigest()
+        return hash_text(pem)
     return hashlib.sha256(key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)).hexdigest()
 
 

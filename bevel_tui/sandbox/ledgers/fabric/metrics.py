@@ -7,10 +7,9 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
 from bevel_tui.sandbox.ledgers.fabric.orderers import note_progress
 from bevel_tui.sandbox.workloads.connections import are_separated
-from bevel_tui.sandbox.workloads.pod_requirements import environment
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
@@ -19,7 +18,7 @@ def metrics_page(world: World, component: Component) -> str | None:
     """The text at /metrics. None if the component's configuration names no provider, because Fabric then has no such
     page."""
     site, pod = component.site, component.pod
-    settings = _read_settings(RunningNode(site, pod))
+    settings = RunningNode(site, pod).read_settings()
     if "prometheus" not in (settings.get("CORE_METRICS_PROVIDER"), settings.get("ORDERER_METRICS_PROVIDER")):
         return None
     running = blocks.running_nodes(world, ORDERER_PORT)
@@ -29,15 +28,6 @@ def metrics_page(world: World, component: Component) -> str | None:
     return "\n".join(["# simulated", *lines, ""])
 
 
-def _read_settings(node: RunningNode) -> dict[str, str]:
-    containers = node.pod["spec"]["containers"]
-    return {
-        name: text
-        for container in containers
-        for name, text in environment(node.site.view, node.pod, container).items()
-    }
-
-
 def _count_known_peers(world: World, channel: SimulatedChannel, peer: RunningNode) -> int:
     """The other running peers of a channel that a peer knows.
 
@@ -45,41 +35,21 @@ def _count_known_peers(world: World, channel: SimulatedChannel, peer: RunningNod
     Peers of other organizations use its public name, and pass on that it is alive.
     """
     settings = [
-        _read_settings(node)
+        node.read_settings()
         for key, node in blocks.running_nodes(world, PEER_PORT).items()
         if key in channel.peers and not are_separated(peer.site, node.site)
     ]
-    own_settings = _read_settings(peer)
+    own_settings = peer.read_settings()
     others = [other for other in settings if other.get("CORE_PEER_ID") != own_settings.get("CORE_PEER_ID")]
     if any(other.get("CORE_PEER_LOCALMSPID") != own_settings.get("CORE_PEER_LOCALMSPID") for other in others):
         return len(others)
     return sum("CORE_PEER_GOSSIP_ENDPOINT" in other for other in others)
 
 
-def running_orderers(world: World) -> set[str]:
-    """The certificates' digests of all running orderers."""
-    return set(blocks.running_nodes(world, ORDERER_PORT))
-
-
-def active_consenters(channel: SimulatedChannel, running: set[str]) -> list[str]:
-    """The certificates' digests of a channel's running consenters."""
-    return [consenter for _, consenter in sorted(channel.consenters.items()) if consenter in channel.orderers & running]
-
-
-def leader_of(channel: SimulatedChannel, consenters: list[str]) -> str | None:
-    """The Raft leader of a channel, one of its `active_consenters` consenters. None if too few of them run."""
-    return consenters[0] if 2 * len(consenters) > len(channel.consenters) else None
-
-
-def _known_by(world: World, site: Site, pod: Object, port: int) -> str | None:
-    component = of_pod(world, site, pod, port)
-    return digest(component.certificate) if component is not None and component.certificate else None
-
-
 def _channel_metrics(
     world: World, name: str, channel: SimulatedChannel, site: Site, pod: Object, running: Mapping[str, RunningNode]
 ) -> Iterator[str]:
-    peer, orderer = (_known_by(world, site, pod, port) for port in (PEER_PORT, ORDERER_PORT))
+    peer, orderer = (blocks.identify_component(of_pod(world, site, pod, port)) for port in (PEER_PORT, ORDERER_PORT))
     if peer in channel.peers:
         has = blocks.block_height(world, channel, peer, RunningNode(site, pod), running)
         yield f'ledger_blockchain_height{{channel="{name}"}} {has}'
@@ -92,8 +62,7 @@ def _channel_metrics(
         yield f'ledger_blockchain_height{{channel="{name}"}} {channel.height}'
     if orderer in channel.orderers and orderer in channel.consenters.values():  # a follower runs no Raft
         consenters = blocks.find_quorum(world, channel, running, orderer)
-        leader = leader_of(channel, consenters)
-        leads = leader == orderer
+        leader = channel.choose_leader(consenters)
         yield f'consensus_etcdraft_active_nodes{{channel="{name}"}} {len(consenters) if leader else 0}'
         yield f'consensus_etcdraft_cluster_size{{channel="{name}"}} {len(channel.consenters)}'
-        yield f'consensus_etcdraft_is_leader{{channel="{name}"}} {int(leads)}'
+        yield f'consensus_etcdraft_is_leader{{channel="{name}"}} {int(leader == orderer)}'

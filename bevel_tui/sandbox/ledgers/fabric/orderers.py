@@ -6,16 +6,13 @@ until another leader is elected or the leader has been restarted.
 
 from __future__ import annotations
 
-import base64
-import binascii
-import json
 import re
 
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
 from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.volumes import certificate_of, forget_node, is_empty
-from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext, find_file
 from bevel_tui.sandbox.workloads.shared_state import World
 
 
@@ -52,9 +49,8 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
                 "osnadmin: error: tls: failed to find any PEM data in certificate input"
             )
     tls_secret = await context.read("Secret", f"{orderer}-tls") or {}
-    host, _, port = url.partition(":")
     purpose = f'osnadmin: error: Get "https://{url}/participation/v1/channels/{name}"'
-    orderer_digest = digest(await context.tls(host, int(port or 7055), tls_secret.get("cacrt", b""), purpose=purpose))
+    orderer_digest = digest(await context.connect(url, tls_secret.get("cacrt", b""), purpose, 7055))
     channels = context.world.ledger(Ledgers).channels
     channel = channels.get(name)
     if channel is None or channel.block != block:
@@ -89,13 +85,8 @@ def _create_channel(block: dict[str, object], former: SimulatedChannel | None) -
 
 
 def _read_block(context: PodContext, name: str) -> dict[str, object]:
-    data = next((d for p, d in context.files.items() if p.endswith("/genesis.block.base64")), b"")
-    try:
-        block: dict[str, object] = json.loads(base64.b64decode(data))
-    except (ValueError, binascii.Error):
-        raise context.fail(
-            "osnadmin: error: reading config block: proto: cannot parse invalid wire-format data"
-        ) from None
+    failure = "osnadmin: error: reading config block: proto: cannot parse invalid wire-format data"
+    block = context.decode_json(find_file(context.files, "/genesis.block.base64"), failure)
     if block.get("channel") != name:
         raise context.fail(f"osnadmin: error: config block is for channel {block.get('channel')}, not {name}")
     return block
@@ -151,6 +142,5 @@ def _end_orderer(world: World, orderer: str, channel: SimulatedChannel) -> None:
     if node is None:
         return
     meta = node.pod["metadata"]
-    for container in world.running.get((node.site.name, meta["namespace"], meta["name"]), ()):
-        if container.name == "fabric-orderer":
-            container.end(2, *_panic_lines(channel))
+    if container := world.find_container(node.site.name, meta["namespace"], meta["name"], "fabric-orderer"):
+        container.end(2, *_panic_lines(channel))

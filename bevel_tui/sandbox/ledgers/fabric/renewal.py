@@ -16,9 +16,9 @@ from bevel_tui.platforms.fabric.renewal.renewal_channels import CHANGES
 from bevel_tui.platforms.fabric.renewal.renewal_job import PATIENCE
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.sandbox.ledger_certificates import issue_again
+from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
-from bevel_tui.sandbox.ledgers.fabric.metrics import active_consenters, leader_of, running_orderers
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest, hash_text
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 from bevel_tui.sandbox.workloads.shared_state import Component
@@ -26,8 +26,8 @@ from bevel_tui.sandbox.workloads.shared_state import Component
 
 async def simulate(context: PodContext) -> None:
     """Run all tasks in the container's arguments, in order."""
-    for task in context.pod["spec"]["containers"][0].get("args") or ():
-        kind, *arguments = str(task).split(" ")
+    for task in context.arguments:
+        kind, *arguments = task.split(" ")
         if kind == "enrol":
             context.log(f"{MARK} {await _enrol_again(context, *arguments)}")
         else:
@@ -43,7 +43,7 @@ async def _enrol_again(
         return f"refused {number} Could not read private key from /keys/{secret}/{key}"
     trust = context.files.get("/keys/ca/tls.crt", b"")
     try:
-        await context.tls(f"ca.{context.namespace}", 7054, trust, purpose="curl: (7)")
+        await context.connect(f"ca.{context.namespace}:7054", trust, "curl: (7)")
     except ContainerFailed as error:
         if "is valid for" not in error.message:  # the script connects with the name in the certificate
             return f"refused {number} null {error.message}"
@@ -80,31 +80,28 @@ def _node_state(
     if not asks:
         return "well", []
     me = digest(component.certificate)
-    running = running_orderers(context.world)
-    channel_states = [
-        {
-            "name": name,
-            "consensusRelation": "consenter" if me in channel.consenters.values() else "follower",
-            "status": "active",
-            "height": 1 + channel.sequence,
-            "leads": leader_of(channel, active_consenters(channel, running)) == me,
-        }
-        for name, channel in context.world.ledger(Ledgers).channels.items()
-        if me in channel.orderers
-    ]
-    if not channel_states:
+    running = running_nodes(context.world, ORDERER_PORT)
+    channels = {
+        name: channel for name, channel in context.world.ledger(Ledgers).channels.items() if me in channel.orderers
+    }
+    if not channels:
         return "no-channels", []
-    return "well" if all(
-        channel_state["consensusRelation"] == "consenter" for channel_state in channel_states
-    ) else "no-consenter", channel_states
+    channel_states: list[dict[str, int | str]] = []
+    for name, channel in channels.items():
+        active = [key for _, key in sorted(channel.consenters.items()) if key in channel.orderers and key in running]
+        relation = "consenter" if me in channel.consenters.values() else "follower"
+        state = {"name": name, "consensusRelation": relation, "status": "active"}
+        channel_states.append({**state, "height": 1 + channel.sequence, "leads": channel.choose_leader(active) == me})
+    is_consenter = all(me in channel.consenters.values() for channel in channels.values())
+    return "well" if is_consenter else "no-consenter", channel_states
 
 
 async def change_channels(context: PodContext) -> None:
     """The Job that replaces an organization's certificates in its channels (`platforms.fabric.renewal.renewal_channels`)."""
     signer = context.files.get("/msp/signcerts/server.crt", b"")
-    for name in context.pod["spec"]["containers"][0].get("args") or ():
+    for name in context.arguments:
         try:
-            state = await _change_channel(context, context.world.ledger(Ledgers).channels.get(str(name)), signer)
+            state = await _change_channel(context, context.world.ledger(Ledgers).channels.get(name), signer)
         except ContainerFailed as error:
             state = f"failed {error.message}"
         context.log(f"{MARK} channel {name} {state}")
@@ -113,14 +110,14 @@ async def change_channels(context: PodContext) -> None:
 
 async def _change_channel(context: PodContext, channel: SimulatedChannel | None, signer: bytes) -> str:
     trust = context.files.get("/orderer/ca.crt", b"")
-    host, _, port = context.env["ORDERERS"].split(" ")[0].partition(":")
-    orderer_digest = digest(await context.tls(host, int(port), trust, purpose="Error: failed to create deliver client"))
+    orderer = context.env["ORDERERS"].split(" ")[0]
+    orderer_digest = digest(await context.connect(orderer, trust, "Error: failed to create deliver client"))
     if channel is None or orderer_digest not in channel.orderers or not channel.led:
         return "failed Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader"
     if x509.load_pem_x509_certificate(signer).not_valid_after_utc < datetime.now(UTC):
         return "failed Error: the identity expired"
     msp = context.env["CORE_PEER_LOCALMSPID"]
-    old, new = (_hash_certificate(base64.b64decode(context.env[key])) for key in ("OLD", "NEW"))
+    old, new = (hash_text(base64.b64decode(context.env[key])) for key in ("OLD", "NEW"))
     kind = next(kind for kind, change in CHANGES.items() if change in context.env["CHANGE"])
     if kind == "revoke":
         lists, wanted = channel.revocations.setdefault(msp, set()), set(json.loads(context.text(context.env["LISTS"])))
@@ -135,17 +132,13 @@ async def _change_channel(context: PodContext, channel: SimulatedChannel | None,
         channel.authorities[msp] = new
     else:
         # an administrator's first signature uses the certificate in the genesis
-        old_administrators = channel.administrators.setdefault(msp, {_hash_certificate(signer)})
+        old_administrators = channel.administrators.setdefault(msp, {hash_text(signer)})
         new_administrators = old_administrators | {new} if kind == "add" else old_administrators - {old}
         has_changed = new_administrators != old_administrators
-        if has_changed and _hash_certificate(signer) not in old_administrators:
+        if has_changed and hash_text(signer) not in old_administrators:
             return f"failed Error: policy for [Value]  /Channel/Orderer/{msp}/MSP not satisfied"
         channel.administrators[msp] = new_administrators
     if has_changed:
         channel.sequence += 1
         write_configuration(context, channel, [f"Channel/{msp}/MSP"], [msp], signer)
     return "done"
-
-
-def _hash_certificate(pem: bytes) -> str:
-    return hashlib.sha256(pem.strip()).hexdigest()

@@ -3,19 +3,13 @@
 from __future__ import annotations
 
 import base64
-import json
-from collections.abc import Mapping
-from typing import TYPE_CHECKING
 
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.ledgers.fabric.gateway import METHODS
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.metrics import metrics_page
-from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, PlatformServices
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.workloads.shared_state import Component, World
+from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
 
 _SOCKET = "/var/run/docker.sock"
 #: the answer of a peer on a node without Docker, whose socket the chart configures (CORE_VM_ENDPOINT)
@@ -26,10 +20,6 @@ _NO_DOCKER = {
 }
 
 
-def _json_answer(document: Mapping[str, object], status: int = 200) -> HttpAnswer:
-    return HttpAnswer(status, json.dumps(document).encode(), "application/json")
-
-
 def _answer_operations(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     if path == "/healthz":
         asks_docker = any(volume.text("hostPath", "path") == _SOCKET for volume in Pod(component.pod).pod_spec.volumes)
@@ -37,13 +27,13 @@ def _answer_operations(world: World, component: Component, method: str, path: st
         installed = world.ledger(Ledgers).installed.values()
         if asks_docker and not any(package.address is None for has in installed for package in has.values()):
             health = {"status": "Service Unavailable", "time": timestamp(), "failed_checks": [_NO_DOCKER]}
-            return _json_answer(health, 503)
-        return _json_answer({"status": "OK", "time": timestamp()})
+            return answer_json(health, 503)
+        return answer_json({"status": "OK", "time": timestamp()})
     # a CA has no such page
     if path == "/logspec" and all(container["name"] != "ca" for container in component.pod["spec"]["containers"]):
-        return HttpAnswer(204, b"") if method == "PUT" else _json_answer({"spec": "info"})
+        return HttpAnswer(204, b"") if method == "PUT" else answer_json({"spec": "info"})
     if path == "/version":
-        return _json_answer({"CommitSHA": "simulated", "Version": "simulated"})
+        return answer_json({"CommitSHA": "simulated", "Version": "simulated"})
     if path == "/metrics" and (text := metrics_page(world, component)) is not None:
         return HttpAnswer(200, text.encode())
     return HttpAnswer(404, b"404 page not found\n")
@@ -52,7 +42,7 @@ def _answer_operations(world: World, component: Component, method: str, path: st
 def _answer_ca(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     if path not in {"/cainfo", "/api/v1/cainfo"}:
         errors = [{"code": 20, "message": "Authentication failure"}]
-        return _json_answer({"result": None, "errors": errors, "messages": [], "success": False}, 401)
+        return answer_json({"result": None, "errors": errors, "messages": [], "success": False}, 401)
     containers = component.pod["spec"].get("containers") or ()
     env = {e["name"]: e.get("value", "") for c in containers for e in c.get("env") or ()}
     result = {
@@ -60,7 +50,7 @@ def _answer_ca(world: World, component: Component, method: str, path: str, body:
         "CAChain": base64.b64encode(component.certificate or b"").decode(),
         "Version": "simulated",
     }
-    return _json_answer({"result": result, "errors": [], "messages": [], "success": True})
+    return answer_json({"result": result, "errors": [], "messages": [], "success": True})
 
 
 SERVICES = PlatformServices(

@@ -8,7 +8,7 @@ import json
 from bevel_tui.protobuf import encode
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.sandbox.ledgers.fabric import blocks
-from bevel_tui.sandbox.ledgers.fabric.chaincode import call_chaincode, is_endorsed
+from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
@@ -36,10 +36,8 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
     if name not in channel.committed:
         raise context.fail(f"endorsement failure during invoke: chaincode {name} not found")
     for endorser, peer in peers.items():
-        try:
-            call_chaincode(context, name, channel.committed[name], peer, "endorsement failure during query: ")
-        except ContainerFailed as error:
-            return [f"silent {endorser} {error.message}"]
+        if problem := find_launch_problem(world, name, channel.committed[name], peer):
+            return [f'silent {endorser} endorsement failure during query: "error in simulation: {problem}"']
     await _connect_orderer(context)
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     if blocks.find_leader(world, channel, orderers) is None:
@@ -75,9 +73,7 @@ async def _connect_orderer(context: PodContext) -> None:
 
 
 async def _connect_node(context: PodContext, address: str, trust: str, purpose: str) -> str:
-    host, _, port = address.partition(":")
-    certificate = await context.tls(host, int(port), context.files.get(trust, b""), purpose=f"{purpose}: {address}")
-    return digest(certificate)
+    return digest(await context.connect(address, context.files.get(trust, b""), f"{purpose}: {address}"))
 
 
 def _encode_header(number: int) -> str:

@@ -6,9 +6,9 @@ A node that starts with an empty volume has no channels, chaincodes and private 
 from __future__ import annotations
 
 from bevel_tui.sandbox.ledgers.fabric import blocks
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
-from bevel_tui.sandbox.workloads.pod_requirements import claim_names
+from bevel_tui.sandbox.workloads.pod_requirements import claim_names, is_restored
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 
 
@@ -25,8 +25,7 @@ async def start_peer(context: PodContext) -> None:
 
 def certificate_of(context: PodContext, port: int) -> str | None:
     """The digest of the certificate that the pod's node shows at a port."""
-    component = of_pod(context.world, context.site, context.pod, port)
-    return digest(component.certificate) if component is not None and component.certificate else None
+    return blocks.identify_component(of_pod(context.world, context.site, context.pod, port))
 
 
 def forget_node(channel: SimulatedChannel, node: str) -> None:
@@ -44,18 +43,11 @@ def is_empty(context: PodContext, node: str) -> bool:
 
     A claim that is older than its StatefulSet has the data of a backup.
     """
-    view, namespace = context.site.view, context.namespace
-    volume_claims = [view.get("PersistentVolumeClaim", namespace, name) for name in claim_names(context.pod)]
-    claims_metadata = [claim["metadata"] for claim in volume_claims if claim is not None]
-    if not claims_metadata:
+    view = context.site.view
+    claims = (view.get("PersistentVolumeClaim", context.namespace, name) for name in claim_names(context.pod))
+    claim = next(filter(None, claims), None)
+    if claim is None:
         return False
     volumes = context.world.ledger(Ledgers).volumes
-    former, volumes[node] = volumes.get(node), str(claims_metadata[0]["uid"])
-    if former in {None, volumes[node]}:
-        return False
-    owners = context.pod["metadata"].get("ownerReferences") or ()
-    sets = [view.get("StatefulSet", namespace, owner["name"]) for owner in owners]
-    began = min(
-        (str(stateful_set["metadata"]["creationTimestamp"]) for stateful_set in sets if stateful_set), default=""
-    )
-    return not str(claims_metadata[0]["creationTimestamp"]) < began
+    former, volumes[node] = volumes.get(node), str(claim["metadata"]["uid"])
+    return former not in {None, volumes[node]} and not is_restored(view, context.pod, claim)

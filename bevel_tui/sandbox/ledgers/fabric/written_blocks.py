@@ -11,9 +11,8 @@ from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
 from bevel_tui.protobuf import encode
 from bevel_tui.sandbox.clock import moment
 from bevel_tui.sandbox.ledgers.fabric import blocks
-from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, WrittenBlock
-from bevel_tui.sandbox.workloads.fake_containers import PodContext
-from bevel_tui.sandbox.workloads.pod_requirements import environment
+from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, SimulatedDefinition, WrittenBlock
+from bevel_tui.sandbox.workloads.fake_containers import PodContext, find_file
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 from bevel_tui.sandbox.workloads.shared_state import World
 
@@ -66,15 +65,14 @@ def write_definition(
     channel: SimulatedChannel,
     function: str,
     name: str,
-    version: str,
-    sequence: int,
+    definition: SimulatedDefinition,
     endorsers: Iterable[str],
 ) -> None:
     """Add a block in which an organization approves the definition of a chaincode, or commits it."""
-    definition = encode((1, sequence), (2, name), (3, version))
+    argument = encode((1, definition.sequence), (2, name), (3, definition.version))
     key = f"_lifecycle/namespaces/fields/{name}/Sequence"
     written = [key] if function == "CommitChaincodeDefinition" else []
-    write_call(context, channel, "_lifecycle", (function, definition), endorsers=endorsers, written=written)
+    write_call(context, channel, "_lifecycle", (function, argument), endorsers=endorsers, written=written)
 
 
 def write_configuration(
@@ -162,9 +160,7 @@ def identify_node(world: World, node: str, port: int) -> tuple[str, bytes]:
     running = blocks.running_nodes(world, port).get(node)
     if running is None:
         return "", b""
-    site, pod = running.site, running.pod
-    settings = {k: v for c in pod["spec"]["containers"] for k, v in environment(site.view, dict(pod), c).items()}
-    component = of_pod(world, site, pod, port)
+    settings, component = running.read_settings(), of_pod(world, running.site, running.pod, port)
     msp = settings.get("CORE_PEER_LOCALMSPID") or settings.get("ORDERER_GENERAL_LOCALMSPID") or ""
     return msp, (component.certificate if component is not None else None) or b""
 
@@ -176,7 +172,7 @@ def serialize_identity(msp: str, certificate: bytes) -> str:
 
 def _find_creator(context: PodContext) -> dict[str, str]:
     """The administrator whose key the pod mounts."""
-    signer = next((data for path, data in context.files.items() if path.endswith("msp/signcerts/server.crt")), b"")
+    signer = find_file(context.files, "msp/signcerts/server.crt")
     return make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer)
 
 

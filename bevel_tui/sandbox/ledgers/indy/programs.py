@@ -11,12 +11,12 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from bevel_tui.platforms.indy.transaction import ADMIN, POOL, READ, WRITE
-from bevel_tui.records.objects import Pod
+from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.indy.keys import format_json, new_identity, verkey_of
-from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.fake_containers import PodContext, find_file
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import read_value
 from bevel_tui.sandbox.workloads.shared_state import Component, World
@@ -28,17 +28,11 @@ _PERSON = re.compile(r'echo "(?P<role>Trustee|Steward): (?P<name>[^"]+)"')
 _ARGUMENT = re.compile(r'--arg (client_ip|client_port|node_ip|node_port) "?([^"\s\\]*)')
 _MAPS = {"dtg": "domain_transactions_genesis", "ptg": "pool_transactions_genesis"}
 #: suffixes of the Secrets from which the node's init container writes key files
+_KEY_FILES = ("private-private", "public-public", "private-sig", "public-verif")
 _NODE_SECRETS = (
     "node-public-bls-keys",
     "node-private-bls-keys",
-    "node-private-private-keys",
-    "node-public-public-keys",
-    "node-private-sig-keys",
-    "node-public-verif-keys",
-    "client-private-private-keys",
-    "client-public-public-keys",
-    "client-private-sig-keys",
-    "client-public-verif-keys",
+    *(f"{side}-{kind}-keys" for side in ("node", "client") for kind in _KEY_FILES),
 )
 
 
@@ -91,8 +85,7 @@ async def keys(context: PodContext) -> None:
         if patched:
             secret_texts = await _keys_to_write(context, name, secret_texts, unfinished)
         for secret, text in secret_texts.items():
-            if await context.read("Secret", secret) is None:
-                await context.write("Secret", secret, {"value": text})
+            await context.write_missing("Secret", secret, {"value": text})
         if patched:
             await context.remove("Secret", unfinished)
 
@@ -173,14 +166,13 @@ async def _create_configmap(context: PodContext, name: str, key: str, text: str)
 
 def _format_nym(name: str, did: str, verkey: str, role: str, metadata: dict[str, str], number: int) -> str:
     data = {"alias": name, "dest": did, "role": role, "verkey": verkey}
-    return format_json(
-        {
-            "reqSignature": {},
-            "txn": {"data": data, "metadata": metadata, "type": "1"},
-            "txnMetadata": {"seqNo": number},
-            "ver": "1",
-        }
-    )
+    return format_json(build_transaction("1", data, metadata, seqNo=number))
+
+
+def build_transaction(kind: str, data: Object, metadata: Object, **about: object) -> dict[str, object]:
+    """A transaction in a ledger or in its genesis. `about` has what the ledger adds, such as its number."""
+    txn = {"data": data, "metadata": metadata, "type": kind}
+    return {"reqSignature": {}, "txn": txn, "txnMetadata": about, "ver": "1"}
 
 
 def _format_node(
@@ -200,16 +192,10 @@ def _format_node(
         "node_port": ports["node_port"],
         "services": ["VALIDATOR"],
     }
-    txn = {
-        "data": {"data": data, "dest": public.get("verkey", "")},
-        "metadata": {"from": public.get("did", "")},
-        "type": "0",
-    }
+    node, author = {"data": data, "dest": public.get("verkey", "")}, {"from": public.get("did", "")}
     # the hash of the name as echo prints it, with the line end
     identity = hashlib.sha256(f"{name}\n".encode()).hexdigest()
-    return format_json(
-        {"reqSignature": {}, "txn": txn, "txnMetadata": {"seqNo": number, "txnId": identity}, "ver": "1"}
-    )
+    return format_json(build_transaction("0", node, author, seqNo=number, txnId=identity))
 
 
 def parse_transactions(text: str) -> list[dict[str, Any]]:
@@ -246,8 +232,7 @@ async def add_org(context: PodContext) -> None:
     name = context.env["INDY_NODE_NAME"]
     did = _read_member((await _read_key_file(context, f"{name}-identity-public") or b"{}").decode(), "did")
     text = context.text(context.env["POOL_GENESIS_PATH"])
-    stewards, count = pool_of(context.world, text)
-    if not count or len(stewards) < count - (count - 1) // 3:
+    if not find_working_pool(context.world, text):
         context.log('Pool "mysandboxpool" has not been connected.')
         return
     verkey, role = context.world.ledger(Pools).identities.get(ledger_id(text), {}).get(did, ("", ""))
@@ -329,8 +314,7 @@ def steward_at(world: World, alias: str, verkey: str, address: str, port: int) -
     component = world.tcp_route(address, port) if world.tcp_route is not None else None
     if component is None or not is_ready(component.pod):
         return None
-    files = world.mounted.get(component.pod["metadata"]["uid"], {})
-    pool = next((data for path, data in files.items() if path.endswith(_MAPS["ptg"])), b"")
+    pool = find_file(world.read_mounts(component.pod), _MAPS["ptg"])
     entry = next((e for e in parse_transactions(pool.decode()) if _read_alias(e) == alias), None)
     labels = Pod(component.pod).labels
     same = entry is not None and entry["txn"]["data"].get("dest") == verkey
@@ -344,18 +328,22 @@ def _read_alias(entry: dict[str, Any]) -> str:
         return ""
 
 
-def pool_of(world: World, text: str, side: str = "client") -> tuple[list[Component], int]:
-    """The stewards of a pool genesis that are reachable at their client or node ports, and the number of all its
-    stewards. At least n - (n - 1) // 3 of n must be reachable for a working pool."""
+def find_working_pool(world: World, text: str) -> list[Component]:
+    """The stewards that a client reaches. Empty if they are too few for a pool."""
+    stewards, is_working = pool_of(world, text, "client")
+    return stewards if is_working else []
+
+
+def pool_of(world: World, text: str, side: str) -> tuple[list[Component], bool]:
+    """The stewards of a pool genesis that are reachable at their client or node ports, and whether they are enough."""
     entries = [entry for entry in parse_transactions(text) if _read_alias(entry)]
     reachable_stewards = []
     for entry in entries:
         data = entry["txn"]["data"]
         address, port = str(data["data"].get(f"{side}_ip")), int(data["data"].get(f"{side}_port") or 0)
-        component = steward_at(world, _read_alias(entry), str(data.get("dest")), address, port)
-        if component is not None:
+        if component := steward_at(world, _read_alias(entry), str(data.get("dest")), address, port):
             reachable_stewards.append(component)
-    return reachable_stewards, len(entries)
+    return reachable_stewards, len(reachable_stewards) >= len(entries) - (len(entries) - 1) // 3
 
 
 async def register(context: PodContext) -> None:
@@ -381,8 +369,7 @@ async def register(context: PodContext) -> None:
     context.log("DID imported successfully.")
     context.log("DID set active.")
     text = context.text(path)
-    stewards, count = pool_of(context.world, text)
-    if not count or len(stewards) < count - (count - 1) // 3:
+    if not (stewards := find_working_pool(context.world, text)):
         raise context.fail("Pool Connection failed...")
     context.log("Pool successfully Connected")
     if not _may_write(context.world, stewards, inputs["Admin DID"], admin_key):
@@ -433,12 +420,8 @@ async def read_identity(context: PodContext) -> None:
 
 
 def _connect_to_pool(context: PodContext, text: str) -> list[Component]:
-    """The stewards that a client reaches. Empty if they are too few for a pool."""
-    stewards, count = pool_of(context.world, text)
-    if not count or len(stewards) < count - (count - 1) // 3:
-        context.log('Pool "proof" has not been connected.')
-        return []
-    context.log('Pool "proof" has been connected')
+    stewards = find_working_pool(context.world, text)
+    context.log('Pool "proof" has been connected' if stewards else 'Pool "proof" has not been connected.')
     return stewards
 
 
@@ -449,8 +432,7 @@ def ledger_id(pool: str) -> str:
 
 def _may_write(world: World, stewards: list[Component], did: str, verkey: str) -> bool:
     """Whether the stewards' genesis has the administrator as a trustee with this key."""
-    files = world.mounted.get(stewards[0].pod["metadata"]["uid"], {})
-    domain = next((data for path, data in files.items() if path.endswith(_MAPS["dtg"])), b"")
+    domain = find_file(world.read_mounts(stewards[0].pod), _MAPS["dtg"])
     for entry in parse_transactions(domain.decode()):
         data = entry.get("txn", {}).get("data", {})
         if (data.get("dest"), data.get("verkey"), data.get("role")) == (did, verkey, "0"):

@@ -15,14 +15,13 @@ from typing import TYPE_CHECKING, Any
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.records.objects import JsonView
-from bevel_tui.sandbox.ledgers.indy.programs import Pools, ledger_id, parse_transactions, pool_of
-from bevel_tui.sandbox.workloads.shared_state import PlatformServices
-from bevel_tui.tasks import stop_tasks
+from bevel_tui.sandbox.ledgers.indy.programs import Pools, build_transaction, ledger_id, parse_transactions, pool_of
+from bevel_tui.sandbox.workloads.fake_containers import find_file
+from bevel_tui.sandbox.workloads.shared_state import Component, PlatformServices, World
+from bevel_tui.tasks import run_tasks
 
 if TYPE_CHECKING:
     import zmq.asyncio
-
-    from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: the numbers of the ledgers [plenum: common/constants.py]
 _POOL, _DOMAIN, _CONFIG = 0, 1, 2
@@ -41,11 +40,13 @@ async def _serve_node(
         node.curve_server = True
         node.curve_secretkey = _read_secret_key(component).encode()
         port = node.bind_to_random_port("tcp://127.0.0.1")
-        answering = asyncio.create_task(_answer_requests(world, component, node))
-        try:
-            await _join_streams((reader, writer), await asyncio.open_connection("127.0.0.1", port))
-        finally:
-            await stop_tasks(answering)
+        async with run_tasks(_answer_requests(world, component, node)):
+            node_reader, node_writer = await asyncio.open_connection("127.0.0.1", port)
+            try:
+                async with run_tasks(_forward_bytes(reader, node_writer), _forward_bytes(node_reader, writer)) as pumps:
+                    await asyncio.wait(pumps, return_when=asyncio.FIRST_COMPLETED)
+            finally:
+                node_writer.transport.abort()
 
 
 def _read_secret_key(component: Component) -> str:
@@ -59,22 +60,11 @@ def _read_secret_key(component: Component) -> str:
     return match[1]
 
 
-async def _join_streams(*ends: tuple[asyncio.StreamReader, asyncio.StreamWriter]) -> None:
-    """Forward bytes in both directions until one side closes."""
-
-    async def pump(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with contextlib.suppress(OSError):
-            while data := await reader.read(65536):
-                writer.write(data)
-                await writer.drain()
-
-    (left_reader, left_writer), (right_reader, right_writer) = ends
-    pumps = [asyncio.create_task(pump(left_reader, right_writer)), asyncio.create_task(pump(right_reader, left_writer))]
-    try:
-        await asyncio.wait(pumps, return_when=asyncio.FIRST_COMPLETED)
-    finally:
-        await stop_tasks(*pumps)
-        right_writer.transport.abort()
+async def _forward_bytes(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    with contextlib.suppress(OSError):
+        while data := await reader.read(65536):
+            writer.write(data)
+            await writer.drain()
 
 
 async def _answer_requests(world: World, component: Component, node: zmq.asyncio.Socket) -> None:
@@ -85,16 +75,11 @@ async def _answer_requests(world: World, component: Component, node: zmq.asyncio
         operation = request["operation"]
         if operation.get("type") == "3" and operation.get("ledgerId") in (_POOL, _DOMAIN, _CONFIG):
             answer = read_transaction(world, component, operation["ledgerId"], int(operation["data"]))
-            await _send_message(node, sender, {"op": "REQACK", **request_ids})
-            await _send_message(node, sender, {"op": "REPLY", "result": {**request_ids, "type": "3", **answer}})
+            replies = {"REQACK": request_ids, "REPLY": {"result": {**request_ids, "type": "3", **answer}}}
         else:
-            await _send_message(
-                node, sender, {"op": "REQNACK", **request_ids, "reason": "the sandbox answers GET_TXN only"}
-            )
-
-
-async def _send_message(node: zmq.asyncio.Socket, receiver: bytes, message: dict[str, object]) -> None:
-    await node.send_multipart([receiver, json.dumps(message).encode()])
+            replies = {"REQNACK": {**request_ids, "reason": "the sandbox answers GET_TXN only"}}
+        for kind, fields in replies.items():
+            await node.send_multipart([sender, json.dumps({"op": kind, **fields}).encode()])
 
 
 def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, number: int = 1) -> dict[str, object]:
@@ -102,17 +87,14 @@ def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, 
 
     It contains new identities and signatures only while the node reaches the pool and the pool has a quorum.
     """
-    files = world.mounted.get(component.pod["metadata"]["uid"], {})
-    genesis = {
-        name: next((t.decode() for p, t in files.items() if p.endswith(key)), "") for name, key in GENESIS.items()
-    }
+    genesis = {name: find_file(world.read_mounts(component.pod), key).decode() for name, key in GENESIS.items()}
     name, pool = component.pod["metadata"]["labels"]["app"], ledger_id(genesis["ptg"])
     pools = world.ledger(Pools)
     identities = list(pools.identities.get(pool, {}).items())
     ledger_states = pools.known.setdefault(pool, {})
-    nodes, count = pool_of(world, genesis["ptg"], "node")
+    nodes, is_working = pool_of(world, genesis["ptg"], "node")
     participants = {node.pod["metadata"]["labels"]["app"] for node in nodes} | set(pools.joined_nodes.get(pool, {}))
-    if name in participants and len(nodes) >= count - (count - 1) // 3:
+    if name in participants and is_working:
         ledger_states[name] = (len(identities), int(time.time()))
     size, signed = ledger_states.get(name, (0, 0))
     domain = parse_transactions(genesis["dtg"])
@@ -163,8 +145,7 @@ def _list_joined_nodes(pools: Pools, pool: str) -> list[dict[str, object]]:
 
 def _make_transaction(kind: str, author: str, written: int, data: Mapping[str, object]) -> dict[str, object]:
     identity = hashlib.sha256(json.dumps([kind, written, data]).encode()).hexdigest()
-    txn = {"data": data, "metadata": {"from": author}, "type": kind}
-    return {"reqSignature": {}, "txn": txn, "txnMetadata": {"txnId": identity, "txnTime": written}, "ver": "1"}
+    return build_transaction(kind, data, {"from": author}, txnId=identity, txnTime=written)
 
 
 SERVICES = PlatformServices(raw={"zmq": _serve_node})

@@ -16,16 +16,7 @@ from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.ethereum import ledger_pod, programs
 from bevel_tui.sandbox.ledgers.ethereum.managers import Refused, own_manager
-from bevel_tui.sandbox.ledgers.ethereum.programs import (
-    NodeKey,
-    enter_peers,
-    extra_data,
-    new_key,
-    parse_integer,
-    read_enode_address,
-    read_option,
-    read_password,
-)
+from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, new_key, read_number, read_option, read_password
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 
@@ -44,31 +35,26 @@ async def genesis(context: PodContext) -> None:
     ):
         context.log(KEPT)
         return
-    consensus = read_option(context, "consensus", "qbft")
-    if consensus not in {"qbft", "ibft", "raft", "clique"}:
-        raise context.fail(f"Invalid values: Argument: consensus, Given: {consensus!r}, Choices: qbft, ibft, clique")
-    keys = [new_key() for _ in range(parse_integer(read_option(context, "validators", "4"), 4))]
+    consensus = programs.read_consensus(context, "qbft", "ibft", "raft", "clique")
+    keys = [new_key() for _ in range(read_number(context, "validators", 4))]
     document = json.dumps(_make_genesis(context, consensus, keys), indent=2)
     if await context.read("ConfigMap", "quorum-genesis") is None:
         await context.write("ConfigMap", "quorum-genesis", {"genesis.json": document})
     else:
         await context.replace("quorum-genesis", {"genesis.json": document})
     match = re.search(r'secret_name="(quorum-node-validator-)\$\{i\}(-[^"]+)"', context.args)
+    name_prefix, name_suffix = match.groups() if match else ("quorum-node-validator-", f"-{context.namespace}-keys")
     for number, key in enumerate(keys):
-        name_prefix, name_suffix = match.groups() if match else ("quorum-node-validator-", f"-{context.namespace}-keys")
-        name = f"{name_prefix}{number}{name_suffix}"
-        if await context.read("Secret", name) is None:
-            await context.write(
-                "Secret", name, pass_through_script(_make_node_files(key, read_password(context, "accountPassword")))
-            )
+        files = pass_through_script(_make_node_files(context, key))
+        await context.write_missing("Secret", f"{name_prefix}{number}{name_suffix}", files)
     context.log("Completed.")
 
 
 def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> dict[str, object]:
     """A genesis in the format of quorum-genesis-tool for GoQuorum."""
-    epoch = parse_integer(read_option(context, "epochLength", "30000"), 30000)
-    period = parse_integer(read_option(context, "blockperiod", "10"), 10)
-    empty = parse_integer(read_option(context, "emptyBlockPeriod", "60"), 60)
+    epoch = read_number(context, "epochLength", 30000)
+    period = read_number(context, "blockperiod", 10)
+    empty = read_number(context, "emptyBlockPeriod", 60)
     engines: dict[str, dict[str, int]] = {
         "qbft": {
             "policy": 0,
@@ -85,18 +71,11 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
     if not size.isdigit():  # the chart's default, which Helm prints as 2.147483647e+09
         raise context.fail(f"Invalid values: Argument: maxCodeSize, Given: {size}")
     return {
-        "nonce": "0x0",
-        "timestamp": "0x58ee40ba",
-        "extraData": extra_data(consensus, [key.address for key in keys]),
-        "gasLimit": read_option(context, "gasLimit", "0x1fffffffffffff"),
-        "gasUsed": "0x0",
+        **programs.make_first_header(context, consensus, [key.address for key in keys]),
         "number": "0x0",
-        "difficulty": read_option(context, "difficulty", "0x1"),
-        "coinbase": read_option(context, "coinbase", f"0x{'0' * 40}"),
-        "mixHash": "0x63746963616c2062797a616e74696e65206661756c7420746f6c6572616e6365",
         "parentHash": f"0x{'0' * 64}",
         "config": {
-            "chainId": parse_integer(read_option(context, "chainID", "1337"), 1337),
+            "chainId": read_number(context, "chainID", 1337),
             "istanbulBlock": 0,
             "isQuorum": True,
             "maxCodeSizeConfig": [{"block": 0, "size": int(size)}],
@@ -106,7 +85,7 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
     }
 
 
-def _make_node_files(key: NodeKey, password: str) -> dict[str, str]:
+def _make_node_files(context: PodContext, key: NodeKey) -> dict[str, str]:
     """The files that quorum-genesis-tool writes for a node."""
     account = new_key()
     keystore = {"address": account.address, "crypto": {}, "id": account.public[:32], "version": 3}
@@ -115,7 +94,7 @@ def _make_node_files(key: NodeKey, password: str) -> dict[str, str]:
         "nodekey": key.private,
         "nodekey.pub": key.public,
         "accountPrivateKey": f"0x{account.private}",
-        "accountPassword": password,
+        "accountPassword": read_password(context, "accountPassword"),
         "accountKeystore": json.dumps(keystore, separators=(",", ":")),
         "accountAddress": f"0x{account.address}",
     }
@@ -140,14 +119,11 @@ async def node_keys(context: PodContext) -> None:
     The hook loses the keys that it creates, because it reads them from a directory whose variable is never set.
     """
     await vault_token(context)
-    match = re.search(r'secret_name="([^"]+)"', context.args)
-    if match is None:
-        raise context.fail("no Secret's name in the script")
-    name = match.group(1)
+    name = context.search(r'secret_name="([^"]+)"', "no Secret's name in the script")[1]
     secret_data = await context.read("Secret", name)
     if secret_data is None:
         context.log(f"Secret {name} does not exist. Creating secret.")
-        values = _make_node_files(new_key(), read_password(context, "accountPassword"))
+        values = _make_node_files(context, new_key())
         if "$current_validator_dir" in context.args:
             for field in QUORUM_KEYS:
                 context.log(f"cat: /{field}: No such file or directory")
@@ -158,9 +134,9 @@ async def node_keys(context: PodContext) -> None:
     else:
         context.log(f"Secret {name} exists. Extract modekey.pub key")
         public = secret_data.get("nodekey.pub", b"").decode()
-    entry = f"enode://{public}@{read_enode_address(context)}?discport=0"
+    entry = f"enode://{public}@{programs.read_enode_address(context)}?discport=0"
     if ENTER_PEERS in context.args:
-        await enter_peers(context, "quorum-peers", entry)
+        await programs.enter_peers(context, "quorum-peers", entry)
     else:
         await _add_peer(context, entry)
     context.log("COMPLETED PRE-HOOK")
@@ -180,10 +156,7 @@ async def _add_peer(context: PodContext, entry: str) -> None:
 
 
 def _parse_peers(context: PodContext, configmap_data: dict[str, bytes]) -> list[str]:
-    try:
-        return [str(node) for node in json.loads(configmap_data.get("static-nodes.json", b"") or b"[]")]
-    except ValueError:
-        raise context.fail("parse error: Invalid numeric literal", 4) from None
+    return programs.parse_nodes(context, configmap_data.get("static-nodes.json", b""))
 
 
 async def node_cleanup(context: PodContext) -> None:
@@ -198,7 +171,7 @@ async def node_cleanup(context: PodContext) -> None:
     if keys is not None and not public:
         raise context.fail("Error: Retrieved nodekey.pub is empty.")
     if configmap_data is not None:
-        own_entry = f"enode://{public}@{read_enode_address(context)}?discport=0" if keys is not None else ""
+        own_entry = f"enode://{public}@{programs.read_enode_address(context)}?discport=0" if keys is not None else ""
         nodes = [node for node in _parse_peers(context, configmap_data) if node != own_entry]
         await context.replace("quorum-peers", {"static-nodes.json": json.dumps(nodes, indent=2)})
         context.log("ConfigMap updated successfully.")

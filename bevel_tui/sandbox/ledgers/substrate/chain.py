@@ -7,7 +7,6 @@ them only from its peers, and stores them in its volume.
 from __future__ import annotations
 
 import base64
-import binascii
 import contextlib
 import hashlib
 import json
@@ -20,6 +19,7 @@ from bevel_tui.records.objects import Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, NodeVolumes
 from bevel_tui.sandbox.workloads.connections import reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
+from bevel_tui.sandbox.workloads.pod_requirements import script_of
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 
 KEYS_KEY = "substrate-node-keys"
@@ -45,7 +45,7 @@ class SubstrateNode(NamedTuple):
     @property
     def address(self) -> tuple[str, int]:
         """The address for other nodes: its gateway, or else its own Service."""
-        text = "\n".join(str(arg) for c in self.pod["spec"]["containers"] for arg in c.get("args") or ())
+        text = script_of(self.pod)
         host = re.search(r'EXTERNAL_ADDRESS="?([^"\s]+)', text)
         port = re.search(r'EXTERNAL_P2P_PORT="(\d+)"', text)
         if host and port:
@@ -64,7 +64,7 @@ class Chains:
     def identify(self, node: SubstrateNode) -> str:
         """The identity of a node's data."""
         blocks = self.blocks.setdefault(node.chain, Blocks(PERIOD))
-        return self.volumes.identify(blocks, node.site, dict(node.pod), node.authority or node.uid)
+        return self.volumes.identify(blocks, node.site, node.pod, node.authority or node.uid)
 
 
 class State(NamedTuple):
@@ -84,11 +84,7 @@ def state(world: World, site: Site, pod: Object) -> State:
         return State(0, 0, 0.0, "")
     chain_nodes = [node for node in nodes.values() if node.chain == own_node.chain]
     links = {
-        node.uid: {
-            other_node.uid
-            for other_node in chain_nodes
-            if other_node is not node and _is_linked(world, node, other_node)
-        }
+        node.uid: {other.uid for other in chain_nodes if other is not node and _is_linked(world, node, other)}
         for node in chain_nodes
     }
     blocks = _finalize_blocks(world, own_node.chain, chain_nodes, links)
@@ -121,11 +117,10 @@ def _is_node(pod: Object) -> bool:
 
 
 def _list_nodes(world: World) -> Iterator[SubstrateNode]:
-    for site in world.sites.values():
-        for pod in site.view.all("Pod"):
-            if _is_node(pod) and is_ready(pod):
-                chain = _read_data(site, "ConfigMap", pod, GENESIS).get("genesis", "")
-                yield SubstrateNode(site, pod, chain, _read_authority(site, pod))
+    for site, pod in world.list_pods():
+        if _is_node(pod) and is_ready(pod):
+            chain = _read_data(site, "ConfigMap", pod, GENESIS).get("genesis", "")
+            yield SubstrateNode(site, pod, chain, _read_authority(site, pod))
 
 
 def _read_data(site: Site, kind: str, pod: Object, name: str) -> Mapping[str, str]:
@@ -135,18 +130,14 @@ def _read_data(site: Site, kind: str, pod: Object, name: str) -> Mapping[str, st
 def read_storage(site: Site, pod: Object) -> Mapping[str, str]:
     """The storage of a node's chain, by key. No simulated transaction changes that of the genesis."""
     with contextlib.suppress(ValueError, KeyError):
-        return dict(
-            json.loads(base64.b64decode(_read_data(site, "ConfigMap", pod, GENESIS)["genesis"]))["genesis"]["raw"][
-                "top"
-            ]
-        )
+        specification = json.loads(base64.b64decode(_read_data(site, "ConfigMap", pod, GENESIS)["genesis"]))
+        return dict(specification["genesis"]["raw"]["top"])
     return {}
 
 
 def _read_authority(site: Site, pod: Object) -> str:
-    text = "\n".join(str(arg) for c in pod["spec"]["containers"] for arg in c.get("args") or ())
-    name = re.search(r'secretName="([^"]*)"', text)
-    with contextlib.suppress(ValueError, KeyError, TypeError, binascii.Error):
+    name = re.search(r'secretName="([^"]*)"', script_of(pod))
+    with contextlib.suppress(ValueError, KeyError, TypeError):
         keys = base64.b64decode(_read_data(site, "Secret", pod, name[1] if name else "")[KEYS_KEY])
         return str(json.loads(keys)["data"]["aura_addr"])
     return ""
@@ -182,6 +173,6 @@ def _finalize_blocks(world: World, chain: str, nodes: list[SubstrateNode], links
 
 
 def _read_authorities(chain: str) -> set[str]:
-    with contextlib.suppress(ValueError, KeyError, binascii.Error):
+    with contextlib.suppress(ValueError, KeyError):
         return set(json.loads(base64.b64decode(chain))["properties"]["simulated"]["authorities"])
     return set()

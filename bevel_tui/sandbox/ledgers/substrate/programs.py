@@ -7,7 +7,6 @@ The simulated Job does the same.
 from __future__ import annotations
 
 import base64
-import binascii
 import hashlib
 import json
 import re
@@ -74,12 +73,10 @@ async def genesis(context: PodContext) -> None:
                 context.log("Error: Unable to retrieve aura_addr or grandpa_addr key for validator .")
                 continue
             authorities.append(str(fields.get("aura_addr")))
-            is_complete = (
-                is_complete and _is_address(fields.get("aura_addr")) and _is_address(fields.get("grandpa_addr"))
-            )
+            is_complete &= _is_address(fields.get("aura_addr")) and _is_address(fields.get("grandpa_addr"))
         elif variable == "account_addr":
             members.append(JsonView(fields).text("account_addr"))
-            is_complete = is_complete and _is_address(members[-1])
+            is_complete &= _is_address(members[-1])
         elif members:
             nodes.append([JsonView(fields).text("node_id"), members[-1]])
     context.log("Key insertion process completed.")
@@ -164,12 +161,10 @@ async def node(context: PodContext) -> None:
     with the boot node's address."""
     is_mounted = f"cat {GENESIS_FOLDER}/" in context.args
     context.log("Step 3: Extract chain specification (genesis) from Kubernetes ConfigMap and store it")
-    chain = (
-        {"genesis": context.files.get(f"{GENESIS_FOLDER}/genesis", b"")}
-        if is_mounted
-        else await context.read("ConfigMap", GENESIS)
-    )
-    spec = _parse_specification((chain or {}).get("genesis", b""))
+    if is_mounted:
+        spec = _parse_specification(context.files.get(f"{GENESIS_FOLDER}/genesis", b""))
+    else:
+        spec = _parse_specification((await context.read("ConfigMap", GENESIS) or {}).get("genesis", b""))
     context.log("Step 4: Retrieve secret keys from Kubernetes Secrets if available")
     match = re.search(r'secretName="([^"]*)"', context.args)
     if is_mounted:
@@ -204,7 +199,7 @@ async def node(context: PodContext) -> None:
 def _parse_specification(encoded: bytes) -> dict[str, object] | None:
     try:
         document = json.loads(base64.b64decode(encoded))
-    except (ValueError, binascii.Error):
+    except ValueError:
         return None
     return document if isinstance(document, dict) else None
 
@@ -212,7 +207,7 @@ def _parse_specification(encoded: bytes) -> dict[str, object] | None:
 def _decode_text(text: object) -> str:
     try:
         return base64.b64decode(str(text)).decode(errors="replace")
-    except (ValueError, binascii.Error):
+    except ValueError:
         return ""
 
 
@@ -261,24 +256,8 @@ async def ipfs_node(context: PodContext) -> None:
 _NETWORK = b"\x2a"
 #: prefix of a libp2p peer id: identity multihash of a protobuf with the type Ed25519 and 32 bytes
 _PEER = b"\x00\x24\x08\x01\x12\x20"
-_WORDS = [
-    "abandon",
-    "ability",
-    "able",
-    "about",
-    "above",
-    "absent",
-    "absorb",
-    "abstract",
-    "absurd",
-    "abuse",
-    "access",
-    "accident",
-    "account",
-    "accuse",
-    "achieve",
-    "acid",
-]
+#: the first words of BIP 39
+_WORDS = ("abandon", "ability", "able", "about", "above", "absent", "absorb", "abstract", "absurd", "abuse", "access")
 
 
 def ss58(public: bytes) -> str:

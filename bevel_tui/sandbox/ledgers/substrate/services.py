@@ -5,13 +5,10 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from bevel_tui.sandbox.ledgers.substrate.chain import ChainFollower, read_storage, state
-from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, PlatformServices
-
-if TYPE_CHECKING:
-    from bevel_tui.sandbox.workloads.shared_state import Component, World
+from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
 
 
 def _answer_health(world: World, component: Component) -> str:
@@ -34,7 +31,7 @@ def _answer_rpc(world: World, component: Component, method: str, path: str, body
         ]
     except (ValueError, LookupError, TypeError):
         return HttpAnswer(400)
-    return HttpAnswer(200, json.dumps(answers).encode(), "application/json")
+    return answer_json(answers)
 
 
 def _answer_call(world: World, component: Component, call: Mapping[str, Any]) -> dict[str, object]:
