@@ -20,7 +20,7 @@ from bevel_tui.reachability.address_choice import choice
 from bevel_tui.reachability.check_kind import EXPOSURE_ROUTE, CheckOutcome, category_of
 from bevel_tui.reachability.dns.checks import NameChecks
 from bevel_tui.reachability.dns.resolver import Resolver
-from bevel_tui.reachability.dns_records import is_ip, normalize_address
+from bevel_tui.reachability.dns_records import is_ip, normalize_address, normalize_addresses
 from bevel_tui.reachability.ledger_questions import NO_QUESTIONS, Ask, NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.protocols import tls
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -31,7 +31,7 @@ from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadEdge, 
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl
-from bevel_tui.tasks import run_tasks
+from bevel_tui.tasks import gather_or_stop, run_tasks, stop_tasks
 
 #: returns when an endpoint's component has started; None: when all components of the cluster have
 Ready = Callable[[Endpoint | None], Awaitable[None]]
@@ -95,10 +95,7 @@ async def check_cluster(
     remedies = Remedies(domain, tuple(addresses), ttl, service, context)
     run = _ClusterChecks(
         cluster=cluster,
-        domain=domain,
-        addresses=tuple(addresses),
         ports=None if service_ports is None else tuple(service_ports),
-        resolver=resolver,
         dialer=dialer,
         trust=trust,
         tokens={} if tokens is None else tokens,
@@ -108,7 +105,6 @@ async def check_cluster(
         deadline=asyncio.get_running_loop().time() + retry,
         ready=ready,
         report_retry=report_retry,
-        service=service,
         sockets=sockets or asyncio.Semaphore(SOCKETS),
         foreign=foreign,
         nodes=nodes,
@@ -126,42 +122,33 @@ async def check_cluster(
 @dataclass(slots=True)
 class _ClusterChecks:
     cluster: str
-    domain: str | None
-    addresses: tuple[str, ...]
     ports: tuple[int, ...] | None
-    resolver: Resolver
     dialer: Dialer
     trust: Mapping[str, str]
     tokens: Mapping[str, str]
     probes: Mapping[str, ProtocolProbe]
     timeout: float
     deadline: float
-    service: str
     sockets: asyncio.Semaphore
     remedies: Remedies
     names: NameChecks
-    foreign: bool = False
-    nodes: NodeQuestions = NO_QUESTIONS
-    exposure_probes: Mapping[str, Ask] = field(default_factory=dict)
-    retry: float = 0.0
-    ready: Ready | None = None
-    report_retry: ReportRetry | None = None
+    foreign: bool
+    nodes: NodeQuestions
+    exposure_probes: Mapping[str, Ask]
+    retry: float
+    ready: Ready | None
+    report_retry: ReportRetry | None
     objects: ObjectChecks = field(init=False)
     results: asyncio.Queue[CheckResult | None] = field(default_factory=asyncio.Queue)
-    _edges: dict[tuple[str, str], asyncio.Task[CheckOutcome]] = field(default_factory=dict)
+    _edges: dict[tuple[str, str], asyncio.Future[CheckOutcome]] = field(default_factory=dict)
 
     async def all(self, endpoints: Sequence[Endpoint]) -> None:
         """Check every endpoint. The queue ends with None, also after an unexpected exception."""
         try:
-            async with asyncio.TaskGroup() as group:
-                for endpoint in endpoints:
-                    group.create_task(self._check_endpoint(endpoint))
-        except ExceptionGroup as several:  # they are of one kind: what an endpoint needs of its cluster did not come
-            raise several.exceptions[0] from None
+            await gather_or_stop(*map(self._check_endpoint, endpoints))
         finally:
-            for task in self._edges.values():
-                task.cancel()
             self.results.put_nowait(None)
+            await stop_tasks(*self._edges.values())
 
     # ------------------------------------------------------------ the edges of one endpoint
 
@@ -192,11 +179,11 @@ class _ClusterChecks:
             return await self._check_foreign_name(endpoint), None
         if endpoint.node_port:
             return await self.edge("dns-address", host, lambda: self._check_node_address(endpoint)), None
-        gateway = await self.edge("lb-address", self.service, self._check_address)
-        check_port = partial(self._check_port, port)
-        cause, on_service, leads = await asyncio.gather(
+        gateway = await self.edge("lb-address", self.remedies.service, self._check_address)
+        no_service = CheckOutcome("skipped", gateway.words) if self.ports is None else None
+        cause, on_service, leads = await gather_or_stop(
             self.objects.cause(endpoint),
-            self.edge("port-on-service", f"{self.service}:{port}", check_port, gateway, self.ports is None),
+            self.edge("port-on-service", f"{self.remedies.service}:{port}", lambda: self._check_port(port), no_service),
             self._check_name(endpoint, gateway),
         )
         return leads if on_service.passed else on_service, cause
@@ -204,12 +191,13 @@ class _ClusterChecks:
     async def _choose_open_target(self, endpoint: Endpoint, addresses: Sequence[str]) -> Target | None:
         """The address that a client would use. If none accepts connections, the later checks are reported as skipped."""
         targets = self._targets(endpoint, addresses)
-        connecting = asyncio.gather(*(self._check_connection(endpoint, target) for target in targets))
-        chosen = targets[0].via
-        if len(targets) > 1:
-            raced = await self.edge("tcp-choice", f"{endpoint.host}:{endpoint.port}", lambda: choice(targets))
-            chosen = raced.addresses[0] if raced.addresses else ""
-        verdicts = await connecting
+        connecting = gather_or_stop(*(self._check_connection(endpoint, target) for target in targets))
+        async with run_tasks(connecting) as (connections,):
+            chosen = targets[0].via
+            if len(targets) > 1:
+                raced = await self.edge("tcp-choice", f"{endpoint.host}:{endpoint.port}", lambda: choice(targets))
+                chosen = raced.addresses[0] if raced.addresses else ""
+            verdicts = await connections
         # the state of an address can change between the race and the probe
         open_targets = [target for target, verdict in zip(targets, verdicts, strict=True) if verdict.passed]
         if not open_targets:
@@ -251,8 +239,8 @@ class _ClusterChecks:
             )
 
         asks = self.nodes.asks.items()
-        await asyncio.gather(
-            *(self.edge(c, endpoint.url, partial(knows, c, ask), spoke, not spoke.passed) for c, ask in asks)
+        await gather_or_stop(
+            *(self.edge(check, endpoint.url, partial(knows, check, ask), spoke) for check, ask in asks)
         )
 
     async def _check_exposure(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
@@ -283,21 +271,17 @@ class _ClusterChecks:
         """Whether the host leads to the gateway. An IP address needs no DNS."""
         host = endpoint.host
         if is_ip(host) or endpoint.address is not None:
-            return await self.edge(
-                "dns-address", host, lambda: self.names.literal(endpoint), gateway, not gateway.passed
-            )
+            return await self.edge("dns-address", host, lambda: self.names.literal(endpoint), gateway)
         zone = await self._zone(host) if gateway.passed else gateway
-        resolution = await self.edge("dns-resolves", host, lambda: self.names.resolves(host), zone, not zone.passed)
-        return await self.edge(
-            "dns-address", host, lambda: self.names.leads(host, resolution), resolution, not resolution.passed
-        )
+        resolution = await self.edge("dns-resolves", host, lambda: self.names.resolves(host), zone)
+        return await self.edge("dns-address", host, lambda: self.names.leads(host, resolution), resolution)
 
     async def _zone(self, host: str) -> CheckOutcome:
         """The zone of a host. Hosts of the same zone share the check."""
         zone = await self.names.zone_of(host)
         if zone is None:
             return CheckOutcome("ok", "")
-        return await self.edge("dns-zone", zone.name or self.domain or host, lambda: self.names.zone(host))
+        return await self.edge("dns-zone", zone.name or self.names.domain or host, lambda: self.names.zone(host))
 
     async def _check_foreign_name(self, endpoint: Endpoint) -> CheckOutcome:
         """The addresses of a host in another operator's cluster. The gateway's addresses are unknown, so they are not
@@ -306,7 +290,7 @@ class _ClusterChecks:
         if is_ip(host):
             return CheckOutcome("ok", host, addresses=(host,))
         zone = await self._zone(host)
-        return await self.edge("dns-resolves", host, lambda: self.names.resolves(host), zone, not zone.passed)
+        return await self.edge("dns-resolves", host, lambda: self.names.resolves(host), zone)
 
     async def _behind_connection(self, endpoint: Endpoint, reason: str) -> None:
         if endpoint.over_tls:
@@ -326,34 +310,26 @@ class _ClusterChecks:
     # ------------------------------------------------------------ shared edges and retries
 
     async def edge(
-        self,
-        check: str,
-        target: str,
-        attempt: Callable[[], Awaitable[CheckOutcome]],
-        before: CheckOutcome | None = None,
-        skip: bool = False,
+        self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]], needs: CheckOutcome | None = None
     ) -> CheckOutcome:
         """The verdict for an edge. The first caller runs the check, all callers get the verdict, and one result is
-        reported."""
-        key = (check, target)
-        if key not in self._edges:
-            reason = before.words if skip and before is not None else None
-            work = (
-                self._check_until_settled(check, target, attempt)
-                if reason is None
-                else self._skip(check, target, reason)
-            )
-            self._edges[key] = asyncio.create_task(work)
-        return await asyncio.shield(self._edges[key])
+        reported. The check is skipped if the edge that it `needs` has not passed."""
+        if needs is not None and not needs.passed:
+            return await self._report_skipped(check, target, needs.words)
+        return await self._run_once(check, target, lambda: self._check_until_settled(check, target, attempt))
 
     async def _report_skipped(self, check: str, target: str, reason: str) -> CheckOutcome:
-        return await self.edge(check, target, _wait_for_ever, CheckOutcome("skipped", reason), skip=True)
+        async def skip() -> CheckOutcome:
+            words = f"not checked: {reason}" if reason else "not checked"
+            self._report_verdict(check, target, CheckOutcome("skipped", words))
+            return CheckOutcome("skipped", reason)
 
-    async def _skip(self, check: str, target: str, reason: str) -> CheckOutcome:
-        self._report_verdict(
-            check, target, CheckOutcome("skipped", f"not checked: {reason}" if reason else "not checked")
-        )
-        return CheckOutcome("skipped", reason)
+        return await self._run_once(check, target, skip)
+
+    async def _run_once(self, check: str, target: str, work: Callable[[], Awaitable[CheckOutcome]]) -> CheckOutcome:
+        if (check, target) not in self._edges:
+            self._edges[check, target] = asyncio.ensure_future(work())
+        return await asyncio.shield(self._edges[check, target])
 
     async def _check_until_settled(
         self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]]
@@ -409,15 +385,19 @@ class _ClusterChecks:
     # ------------------------------------------------------------ single attempts
 
     async def _check_address(self) -> CheckOutcome:
-        if self.addresses:
-            return CheckOutcome("ok", f"the gateway has {' '.join(self.addresses)}", (f"Service {self.service}",))
+        if self.names.addresses:
+            return CheckOutcome(
+                "ok", f"the gateway has {' '.join(self.names.addresses)}", (f"Service {self.remedies.service}",)
+            )
         summary = "the gateway has no address" if self.ports is not None else "the gateway's Service does not exist"
         code = "lb-no-address" if self.ports is not None else "lb-no-service"
-        return CheckOutcome("failed", summary, (f"Service {self.service}",), self.remedies.address(), code=code)
+        return CheckOutcome(
+            "failed", summary, (f"Service {self.remedies.service}",), self.remedies.address(), code=code
+        )
 
     async def _check_port(self, port: int) -> CheckOutcome:
         ports = self.ports or ()
-        evidence = (f"Service {self.service} has ports {', '.join(map(str, sorted(ports))) or '(none)'}",)
+        evidence = (f"Service {self.remedies.service} has ports {', '.join(map(str, sorted(ports))) or '(none)'}",)
         if port in ports:
             return CheckOutcome("ok", f"the Service exposes port {port}", evidence)
         summary = f"the Service does not expose port {port}"
@@ -425,11 +405,11 @@ class _ClusterChecks:
 
     async def _check_node_address(self, endpoint: Endpoint) -> CheckOutcome:
         """Whether an address in the ledger still belongs to one of the cluster's nodes."""
-        host, evidence = endpoint.host, (f"nodes: {' '.join(self.addresses) or 'no read permission'}",)
-        if normalize_address(host) in {normalize_address(address) for address in self.addresses}:
+        host, evidence = endpoint.host, (f"nodes: {' '.join(self.names.addresses) or 'no read permission'}",)
+        if normalize_address(host) in normalize_addresses(self.names.addresses):
             return CheckOutcome("ok", f"{host} is a node's address", evidence, addresses=(host,))
-        summary = f"{host} is not a node's address ({' '.join(self.addresses)})"
-        if is_ip(host) and (endpoint.address is None or not self.addresses):
+        summary = f"{host} is not a node's address ({' '.join(self.names.addresses)})"
+        if is_ip(host) and (endpoint.address is None or not self.names.addresses):
             return CheckOutcome("warning", summary, evidence, self.remedies.stated(host), addresses=(host,))
         return CheckOutcome("failed", summary, evidence, self.remedies.recorded(host))
 
@@ -450,26 +430,14 @@ class _ClusterChecks:
         self, check: str, endpoint: Endpoint, probe: Coroutine[object, object, ProbeResult]
     ) -> CheckOutcome:
         try:
-            observation = await probe
-        except ProbeError as no:
-            return CheckOutcome(
-                "failed",
-                no.words,
-                no.evidence,
-                self.remedies.probe(no.kind, endpoint, is_host_rejected=no.is_host_rejected),
-                no.phases,
-                code=f"{check.partition('-')[0]}-{no.kind}",
-                command=self.remedies.command(no.kind, endpoint),
-            )
-        status: CheckStatus = "warning" if observation.warning else "ok"
+            result = await probe
+        except ProbeError as error:
+            remedy = self.remedies.probe(error.kind, endpoint, is_host_rejected=error.is_host_rejected)
+            code, command = f"{check.partition('-')[0]}-{error.kind}", self.remedies.command(error.kind, endpoint)
+            return CheckOutcome("failed", error.words, error.evidence, remedy, error.phases, code=code, command=command)
+        status: CheckStatus = "warning" if result.warning else "ok"
         return CheckOutcome(
-            status,
-            observation.words,
-            observation.evidence,
-            None,
-            observation.phases,
-            code=observation.code,
-            facts=observation.facts,
+            status, result.words, result.evidence, None, result.phases, code=result.code, facts=result.facts
         )
 
 
@@ -485,7 +453,3 @@ def _is_settled(check: str, verdict: CheckOutcome, unchanged_seconds: float) -> 
 
 def _facts_of(verdict: CheckOutcome) -> dict[str, str]:
     return {**verdict.facts, **({"addresses": " ".join(verdict.addresses)} if verdict.addresses else {})}
-
-
-async def _wait_for_ever() -> CheckOutcome:
-    raise AssertionError("a skipped check is not asked")

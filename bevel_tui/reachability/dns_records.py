@@ -7,7 +7,7 @@ A wildcard also covers the two labels of Fabric's hosts (RFC 4592).
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 
 from bevel_tui.reachability.gateway_addresses import choose_addresses
@@ -20,6 +20,16 @@ from bevel_tui.records.gateways.external_dns_annotations import list_names
 def normalize_address(address: str) -> str:
     """The canonical form of an address or host name, for comparison."""
     return str(ipaddress.ip_address(address)) if is_ip(address) else address.rstrip(".").lower()
+
+
+def normalize_addresses(addresses: Iterable[str]) -> set[str]:
+    """The canonical forms of addresses or host names."""
+    return set(map(normalize_address, addresses))
+
+
+def is_in_domain(name: str, domain: str | None) -> bool:
+    """Whether a name is the domain itself or lies below it."""
+    return domain is not None and f".{name}".endswith(f".{domain}")
 
 
 def find_parent_domain(host: str, domain: str | None) -> str:
@@ -76,8 +86,8 @@ def leads_there(addresses: Sequence[str], chain: Sequence[str], expected: Sequen
     use any of them.
     """
     names = {normalize_address(name) for name in expected if not is_ip(name)}
-    if names & {normalize_address(name) for name in chain}:
+    if names & normalize_addresses(chain):
         return True
     right = {normalize_address(address) for address in (*expected, *behind) if is_ip(address)}
-    answered = {normalize_address(address) for address in addresses}
+    answered = normalize_addresses(addresses)
     return bool(answered) and answered <= right

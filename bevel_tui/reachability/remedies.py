@@ -11,6 +11,11 @@ from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl
 
+NO_AUTHORITY_REMEDY = (
+    "Allow outgoing DNS traffic (port 53, UDP and TCP) to the zone's name servers, or add one of the zone's servers to "
+    "dns.resolvers in the preset."
+)
+
 
 @dataclass(frozen=True, slots=True)
 class Remedies:
@@ -76,14 +81,6 @@ class Remedies:
             "A new address requires a new genesis, which means a new network."
         )
 
-    def no_authority(self) -> str:
-        """No authoritative server can be reached from this machine."""
-        return "Allow outgoing DNS traffic (port 53, UDP and TCP) to the zone's name servers, or add one of the zone's servers to dns.resolvers in the preset."
-
-    def disagree(self) -> str:
-        """The primary and secondary name servers differ."""
-        return "Wait until the zone's secondary servers have the new records, or fix the zone transfer (check the SOA serial)."
-
     def probe(self, kind: FailureKind, endpoint: Endpoint, *, is_host_rejected: bool = False) -> str:
         """A probe through the gateway failed. The sentence contains `command`."""
         run = self.command(kind, endpoint)
@@ -104,8 +101,9 @@ class Remedies:
                 )
             case "route":
                 return (
-                    f"Check the gateway's routes: {run}; a route must match the host {endpoint.host}. "
-                    f"Release {endpoint.release} creates the route, so deploy again."
+                    f"Check the gateway's routes: {run}. If none matches the host {endpoint.host}, deploy again: release "
+                    f"{endpoint.release} creates it. If one does, another server answers: check the load balancer's "
+                    "targets, and the EndpointSlices of the node's Service."
                 )
             case "backend" | "closed":
                 return (

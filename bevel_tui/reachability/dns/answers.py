@@ -40,6 +40,10 @@ def words_of(outcome: Outcome) -> str:
     return _WORDS.get(outcome, outcome)
 
 
+def _describe_chain(chain: Sequence[str]) -> str:
+    return f" (via {' -> '.join(chain)})" if chain else ""
+
+
 @dataclass(frozen=True, slots=True)
 class Server:
     """A name server. `name` is its host name, if known."""
@@ -97,6 +101,11 @@ class Answer:
     soa: tuple[str, str] | None = None
 
     @property
+    def cached_seconds(self) -> int | None:
+        """For how long a resolver may keep this answer."""
+        return self.ttl if self.outcome == "answer" else self.negative_ttl
+
+    @property
     def is_definite(self) -> bool:
         """Whether the server has said what the name has, or that it has nothing."""
         return self.outcome in ("answer", "nxdomain", "nodata")
@@ -105,9 +114,7 @@ class Answer:
     def words(self) -> str:
         """The answer as text, for the DNS gate and for evidence."""
         if self.outcome == "answer":
-            answer_text = " ".join(self.addresses) or "alias"
-            via = f" (via {' -> '.join(self.chain)})" if self.chain else ""
-            return f"{answer_text}{via}"
+            return f"{' '.join(self.addresses) or 'alias'}{_describe_chain(self.chain)}"
         remembered = f", cached for {self.negative_ttl} s" if self.negative_ttl and self.outcome == "nxdomain" else ""
         return f"{words_of(self.outcome)}{f' ({self.detail})' if self.detail else ''}{remembered}"
 
@@ -165,8 +172,7 @@ class Lookup:
     def words(self) -> str:
         """The answer as text."""
         if self.outcome == "answer":
-            via = f" (via {' -> '.join(self.chain)})" if self.chain else ""
-            return f"{' '.join(self.addresses)}{via}"
+            return f"{' '.join(self.addresses)}{_describe_chain(self.chain)}"
         if self.outcome == "no-authority" and self.zone.problem:
             return f"{words_of(self.outcome)}: {self.zone.problem}"
         return words_of(self.outcome)

@@ -5,9 +5,9 @@ This module sends the questions in the right order. `zones` and `explain_wrong_a
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns import explain_wrong_answers, zones
@@ -16,12 +16,13 @@ from bevel_tui.reachability.dns.explain_wrong_answers import TargetMismatch
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.zones import ZoneFacts
-from bevel_tui.reachability.dns_records import leads_there, normalize_address
+from bevel_tui.reachability.dns_records import leads_there, normalize_address, normalize_addresses
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.checks import CheckStatus
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text import address_names
+from bevel_tui.tasks import gather_or_stop
 
 ONLY_INSIDE = "dns-only-inside"
 ONLY_INSIDE_REMEDY = "The nodes need nothing more. To use the ledger from this machine, connect it to the clusters' network and use its resolver."
@@ -117,8 +118,7 @@ class NameChecks:
         """The first difference between a recursive resolver and the authoritative servers."""
         faults: list[Problem] = []
         for answer in await self.resolver.here(lookup):
-            lasts = answer.ttl if answer.outcome == "answer" else answer.negative_ttl
-            evidence.append(f"resolver {answer.server.label}: {answer.words}{_format_ttl(lasts)}")
+            evidence.append(f"resolver {answer.server.label}: {answer.words}{_format_ttl(answer.cached_seconds)}")
             evidence += [f"resolver {answer.server.label} adds: {text}" for text in answer.extended]
             unchecked = answer.outcome == "servfail" and await self._answers_unchecked(answer)
             if unchecked:
@@ -129,12 +129,8 @@ class NameChecks:
         return faults[0] if faults else None
 
     async def _answers_unchecked(self, answer: Answer) -> bool:
-        replies = await asyncio.gather(
-            *(
-                self.resolver.wire.query(answer.server, answer.name, kind, recursion=True, unchecked=True)
-                for kind in ("A", "AAAA")
-            )
-        )
+        query = partial(self.resolver.wire.query, answer.server, answer.name, recursion=True, unchecked=True)
+        replies = await gather_or_stop(query("A"), query("AAAA"))
         return any(reply.message is not None and bool(reply.message.answer) for reply in replies)
 
     async def _judge_resolved(
@@ -161,9 +157,7 @@ class NameChecks:
         lookup = self._lookups.pop(host, None) or await self._look_up(host)
         answered = lookup.addresses or known.addresses
         behind = await self._gateway_addresses()
-        evidence: tuple[str, ...] = (f"answer: {' '.join(answered)}", f"gateway: {' '.join(self.addresses)}")
-        if behind:
-            evidence = (*evidence, f"the gateway's name resolves to: {' '.join(behind)}")
+        evidence: tuple[str, ...] = (f"answer: {' '.join(answered)}", *self._describe_gateway(behind))
         if lookup.chain:
             evidence = (*evidence, f"aliases: {' -> '.join(lookup.chain)}")
         way = TargetMismatch(host, answered, lookup.chain, self.addresses, behind, lookup.ttl, self.others)
@@ -191,6 +185,10 @@ class NameChecks:
             return explain_wrong_answers.blocked_address_fault(way, str(self.domain), self.remedies)
         return fault
 
+    def _describe_gateway(self, behind: Sequence[str]) -> tuple[str, ...]:
+        gateway = f"gateway: {' '.join(self.addresses)}"
+        return (gateway, f"the gateway's name resolves to: {' '.join(behind)}") if behind else (gateway,)
+
     async def _gateway_addresses(self) -> tuple[str, ...]:
         return await self.resolver.find_gateway_addresses(self.addresses)
 
@@ -217,10 +215,8 @@ class NameChecks:
         """Whether an address in the ledger is still the gateway's."""
         host = endpoint.host
         behind = await self._gateway_addresses()
-        evidence: tuple[str, ...] = (f"gateway: {' '.join(self.addresses)}",)
-        if behind:
-            evidence = (*evidence, f"the gateway's name resolves to: {' '.join(behind)}")
-        if normalize_address(host) in {normalize_address(address) for address in (*self.addresses, *behind)}:
+        evidence = self._describe_gateway(behind)
+        if normalize_address(host) in normalize_addresses((*self.addresses, *behind)):
             return CheckOutcome("ok", f"{host} is the gateway's address", evidence, addresses=(host,))
         summary = f"{host} is not one of the gateway's addresses ({' '.join((*self.addresses, *behind))})"
         if endpoint.address is None:

@@ -34,11 +34,10 @@ class SignatureResult:
 UNSIGNED = SignatureResult("not signed")
 
 
-async def check_signatures(wire: DnsClient, zone: Zone, *, now: float | None = None) -> SignatureResult:
+async def check_signatures(wire: DnsClient, zone: Zone) -> SignatureResult:
     """Compare the parent's DS record with the zone's keys, and the keys with the signature of the SOA record.
 
-    `now` is seconds since the epoch (default: the clock). If the parent zone cannot be asked, the zone counts as
-    unsigned.
+    If the parent zone cannot be asked, the zone counts as unsigned.
     """
     if zone.name is None or not zone.parent or not zone.servers:
         return UNSIGNED
@@ -51,12 +50,11 @@ async def check_signatures(wire: DnsClient, zone: Zone, *, now: float | None = N
         return SignatureResult("the parent has a DS record, but the zone has no key", "dns-dnssec-key", evidence)
     key_lines = tuple(f"zone key: tag {_key_tag(item)}, flags {item.flags}" for item in keys[0])
     if not _has_trusted_key(trusted[0], keys[0], zone.name):
-        return SignatureResult(
-            "the parent's DS record does not match any key in the zone", "dns-dnssec-key", (*evidence, *key_lines)
-        )
+        words = "the parent's DS record does not match any key in the zone"
+        return SignatureResult(words, "dns-dnssec-key", (*evidence, *key_lines))
     signed = await _query_records(wire, zone.servers, zone.name, "SOA")
     for name, pair in (("DNSKEY", keys), ("SOA", signed)):
-        wrong = _find_signature_fault(name, pair, keys[0], time.time() if now is None else now)
+        wrong = _find_signature_fault(name, pair, keys[0], time.time())
         if wrong is not None:
             return SignatureResult(wrong.words, wrong.fault, (*evidence, *key_lines, *wrong.evidence))
     return SignatureResult("signed, and the signatures are valid", None, evidence)

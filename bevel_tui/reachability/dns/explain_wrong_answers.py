@@ -11,9 +11,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup
-from bevel_tui.reachability.dns_records import is_ip, leads_there, normalize_address
+from bevel_tui.reachability.dns_records import is_ip, leads_there, normalize_address, normalize_addresses
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
-from bevel_tui.reachability.remedies import Remedies
+from bevel_tui.reachability.remedies import NO_AUTHORITY_REMEDY, Remedies
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text import address_names
 
@@ -25,6 +25,9 @@ _CLOUDFLARE = tuple(
         *("131.0.72.0/22", "141.101.64.0/18", "162.158.0.0/15", "172.64.0.0/13", "173.245.48.0/20", "188.114.96.0/20"),
         *("190.93.240.0/20", "197.234.240.0/22", "198.41.128.0/17", "2606:4700::/32", "2a06:98c0::/29"),
     )
+)
+_TRANSFER_REMEDY = (
+    "Wait until the zone's secondary servers have the new records, or fix the zone transfer (check the SOA serial)."
 )
 PROXY_ADVICE = "these addresses belong to Cloudflare's proxy, which does not forward the ledger's connections: set the records to \"DNS only\""
 
@@ -43,15 +46,15 @@ def missing_address_fault(
     from answering (RFC 4592, 2.2.1).
     """
     if lookup.outcome == "disagree":
-        return _explain_disagreement(host, lookup, serials, remedies)
+        return _explain_disagreement(host, lookup, serials)
     if fault := _find_truncation(host, lookup) or _find_broken_alias(host, lookup, remedies):
         return fault
     unresolved = f"{host} does not resolve: {lookup.words}"
     match lookup.outcome:
         case "no-authority":
-            return Problem(unresolved, remedies.no_authority(), code=lookup.zone.code or "dns-unreachable")
+            return Problem(unresolved, NO_AUTHORITY_REMEDY, code=lookup.zone.code or "dns-unreachable")
         case "timeout":
-            return Problem(unresolved, remedies.no_authority(), code="dns-unreachable")
+            return Problem(unresolved, NO_AUTHORITY_REMEDY, code="dns-unreachable")
         case "refused" | "referral":
             remedy = "Load the zone on its servers, or correct its NS records in the parent zone."
             return Problem(unresolved, remedy, code="dns-lame-delegation")
@@ -70,13 +73,13 @@ def missing_address_fault(
     return Problem(unresolved, remedies.create(host), code="dns-no-record")
 
 
-def _explain_disagreement(host: str, lookup: Lookup, serials: Mapping[str, int], remedies: Remedies) -> Problem:
+def _explain_disagreement(host: str, lookup: Lookup, serials: Mapping[str, int]) -> Problem:
     if not serials:
-        return Problem(f"{host} does not resolve: {lookup.words}", remedies.disagree(), code="dns-servers-disagree")
+        return Problem(f"{host} does not resolve: {lookup.words}", _TRANSFER_REMEDY, code="dns-servers-disagree")
     newest = max(serials.values())
     if behind := [label for label, serial in serials.items() if serial < newest]:
         summary = f"{host}: {', '.join(behind)} still has an older version of the zone (serial below {newest})"
-        return Problem(summary, remedies.disagree(), code="dns-secondary-behind")
+        return Problem(summary, _TRANSFER_REMEDY, code="dns-secondary-behind")
     summary = (
         f"{host}: the authoritative servers return different answers, although they have the same version of the zone"
     )
@@ -90,9 +93,8 @@ def _find_truncation(host: str, lookup: Lookup) -> Problem | None:
         return None
     server = failures[0].server.label
     summary = f"{host}: the answer from {server} is too large for UDP, and the query over TCP failed"
-    return Problem(
-        summary, f"Open TCP port 53 to {server}: DNS needs both UDP and TCP (RFC 7766).", code="dns-tcp-blocked"
-    )
+    remedy = f"Open TCP port 53 to {server}: DNS needs both UDP and TCP (RFC 7766)."
+    return Problem(summary, remedy, code="dns-tcp-blocked")
 
 
 def _find_broken_alias(host: str, lookup: Lookup, remedies: Remedies) -> Problem | None:
@@ -126,7 +128,7 @@ class TargetMismatch:
 
 def target_fault(way: TargetMismatch, remedies: Remedies) -> Problem | None:
     """The reason why a name does not lead to its gateway, or a weakness of its records. None if there is no problem."""
-    answered = {normalize_address(address) for address in way.answered}
+    answered = normalize_addresses(way.answered)
     right = {normalize_address(address) for address in (*way.expected, *way.behind) if is_ip(address)}
     gateway_names = [name for name in way.expected if not is_ip(name)]
     if leads_there(way.answered, way.chain, way.expected, way.behind):
@@ -170,7 +172,7 @@ def _explain_other_target(
         cluster = clusters_by_address[min(other_gateways)]
         summary = f"{way.host} resolves to {' '.join(way.answered)}, the gateway in cluster {cluster}"
         return Problem(summary, fix, code="dns-other-cluster")
-    if way.above and {normalize_address(address) for address in way.above} == wrong:
+    if way.above and normalize_addresses(way.above) == wrong:
         summary = f"{wrong_target}: the domain has no record of its own, so a parent domain's wildcard matches instead"
         return Problem(summary, remedies.create(way.host), code="dns-wildcard-elsewhere")
     if way.chain and has_gateway_name:
@@ -184,9 +186,8 @@ def _explain_other_target(
 
 def address_name_fault(host: str, lookup: Lookup, domain: str) -> Problem:
     """The fault of a name that contains its address and does not resolve. No record can be missing."""
-    return Problem(
-        f"{host} does not resolve: {lookup.words}", address_names.advise_resolution(domain), code="dns-address-name"
-    )
+    summary = f"{host} does not resolve: {lookup.words}"
+    return Problem(summary, address_names.advise_resolution(domain), code="dns-address-name")
 
 
 def blocked_address_fault(way: TargetMismatch, domain: str, remedies: Remedies) -> Problem:
@@ -206,7 +207,7 @@ def _missing_gateway_address(
 ) -> Problem | None:
     if named:
         return None  # an alias, or what its provider made of one: addresses change as the load balancer likes
-    published = {normalize_address(address) for address in choose_addresses(way.expected)}
+    published = normalize_addresses(choose_addresses(way.expected))
     if published.isdisjoint(answered):  # a private zone names the private addresses
         published = set(filter(is_private, right))
     absent = sorted(published - set(answered))
@@ -226,10 +227,10 @@ def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -
 
     `unchecked`: the resolver fails, but answers a request without validation.
     """
-    expected_addresses = {normalize_address(address) for address in lookup.addresses}
+    expected_addresses = normalize_addresses(lookup.addresses)
     if set(answer.chain) & set(lookup.chain):
         return None
-    answered = {normalize_address(address) for address in answer.addresses}
+    answered = normalize_addresses(answer.addresses)
     if answered and answered <= expected_addresses:
         return None
     resolver = f"resolver {answer.server.label}"
@@ -251,7 +252,7 @@ def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -
 
 
 def _explain_missing_name(answer: Answer, lookup: Lookup, resolver: str) -> Problem:
-    addresses = {normalize_address(address) for address in lookup.addresses}
+    addresses = normalize_addresses(lookup.addresses)
     if answer.negative_ttl is None and _has_private_address(addresses) and answer.outcome == "nodata":
         summary = f"{resolver} filters out the private address of {lookup.name} (DNS rebinding protection)"
         remedy = "Exclude the domain from the resolver's rebinding protection (rebind-domain-ok, private-domain)."

@@ -9,10 +9,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns import external_dns_log
+from bevel_tui.reachability.dns_records import is_in_domain
+from bevel_tui.records.checks import CheckStatus
 from bevel_tui.records.gateways.external_dns_annotations import (
     ANNOTATIONS,
     CREDENTIAL_KEYS,
@@ -48,6 +50,11 @@ class ExternalDnsController:
     container: str = ""
     #: the Secrets without which its pod does not start: name -> key; the key is empty for a volume
     secrets: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def full_name(self) -> str:
+        """``namespace/name`` of its Deployment."""
+        return f"{self.namespace}/{self.name}"
 
     def key_of(self, secret: str) -> str:
         """The key that it reads from one of its Secrets. Empty if it is unknown."""
@@ -108,8 +115,8 @@ class ExternalDnsController:
             wildcard = f"*.{domain}"
             return _matches_pattern(pattern, wildcard) and not (excluded and _matches_pattern(excluded, wildcard))
         filters, without = self._domains("domain-filter"), self._domains("exclude-domains")
-        inside = not filters or any(f".{domain}".endswith(f".{domain_filter}") for domain_filter in filters)
-        return inside and not any(f".{domain}".endswith(f".{excluded_domain}") for excluded_domain in without)
+        inside = not filters or any(is_in_domain(domain, domain_filter) for domain_filter in filters)
+        return inside and not any(is_in_domain(domain, excluded_domain) for excluded_domain in without)
 
     def overlooks_zone(self, zone: str) -> bool:
         """Whether its domain filters exclude a hosted zone. It then skips the zone's records, and logs no error."""
@@ -264,20 +271,15 @@ def choose_controller(
             controller.overlooks(service, metadata) is None if service else "service" in controller.option("source")
         )
         fits_zone = is_private is None or controller.writes_private_zones in (None, is_private)
-        return (
-            controller.manages_domain(domain),
-            sees_service,
-            fits_zone,
-            not controller.flag("dry-run"),
-            controller.ready,
-        )
+        writes_records = not controller.flag("dry-run")
+        return controller.manages_domain(domain), sees_service, fits_zone, writes_records, controller.ready
 
     return max(controllers, key=rank, default=None)
 
 
 def reason_to_keep(controller: ExternalDnsController, domain: str) -> str | None:
     """The reason why a controller keeps a record after its name has left all Services. None if it removes the record."""
-    name = f"external-dns {controller.namespace}/{controller.name}"
+    name = f"external-dns {controller.full_name}"
     policy = controller.first_option("policy", "sync")
     if not controller.manages_domain(domain):
         return f"{name} does not manage {domain}"
@@ -297,44 +299,40 @@ def judge(facts: ExternalDnsFacts) -> CheckOutcome:
     )
     if controller is None:
         remedy = "Install external-dns (set dns.external_dns in the preset), or set the cluster's dns field to manual."
-        return _failed_verdict("external-dns-absent", "external-dns is not running in the cluster", (), remedy)
-    name = f"{controller.namespace}/{controller.name}"
-    evidence = _list_evidence(facts, controller, name)
-    fault = _find_setup_fault(facts, controller, name, evidence)
-    return fault or _judge_records(facts, controller, name, evidence)
+        return _failed_verdict("external-dns-absent", "external-dns is not running in the cluster", remedy)
+    verdict = _find_setup_fault(facts, controller) or _judge_records(facts, controller)
+    return replace(verdict, evidence=(*_list_evidence(facts, controller), *verdict.evidence))
 
 
-def _list_evidence(facts: ExternalDnsFacts, controller: ExternalDnsController, name: str) -> tuple[str, ...]:
+def _list_evidence(facts: ExternalDnsFacts, controller: ExternalDnsController) -> tuple[str, ...]:
     def show(option: str, default: str) -> str:
         return ", ".join(controller.option(option)) or default
 
     has_default_policy = controller.version is None or controller.version < (0, 22)
     policy = show("policy", "sync" if has_default_policy else "(not set; 0.22 requires a policy)")
     return (
-        f"Deployment {name}: {'ready' if controller.ready else 'no pod ready'}",
+        f"Deployment {controller.full_name}: {'ready' if controller.ready else 'no pod ready'}",
         f"sources {show('source', '(none)')}; domains {show('domain-filter', '(all)')}; owner id {controller.owner}; policy {policy}",
         f"Service {facts.service} is annotated with {', '.join(facts.annotated) or '(no name)'}",
     )
 
 
-def _find_setup_fault(
-    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
-) -> CheckOutcome | None:
+def _find_setup_fault(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome | None:
     """The reason why the controller does not even try to create the record."""
-    overlooked = controller.overlooks(facts.service, facts.metadata)
+    name, overlooked = controller.full_name, controller.overlooks(facts.service, facts.metadata)
     if overlooked is not None:
         summary = f"external-dns {name} ignores Service {facts.service}: {overlooked}"
-        return _failed_verdict("external-dns-source", summary, evidence, _advise_source(controller, name))
+        return _failed_verdict("external-dns-source", summary, _advise_source(controller))
     if not controller.manages_domain(facts.domain):
         summary = f"external-dns {name} does not manage {facts.domain}"
         remedy = f"Add --domain-filter={facts.zone or facts.domain} to Deployment {name}."
-        return _failed_verdict("external-dns-domain-filter", summary, evidence, remedy)
+        return _failed_verdict("external-dns-domain-filter", summary, remedy)
     if not controller.ready:
-        return _judge_missing_pod(facts, controller, name, evidence)
+        return _judge_missing_pod(facts, controller)
     if facts.may_list is False:
         summary = f"the external-dns ServiceAccount {controller.namespace}/{controller.account} does not have permission to list Services"
         remedy = "Bind the ServiceAccount to a ClusterRole that grants get, list and watch on Services (rbac.create in the external-dns chart)."
-        return _failed_verdict("external-dns-rights", summary, evidence, remedy)
+        return _failed_verdict("external-dns-rights", summary, remedy)
     names = {text.strip().strip(".") for text in facts.annotated}
     if f"*.{facts.domain}" not in names:
         remedy = "Deploy again to annotate the Service with all of the cluster's DNS names."
@@ -343,21 +341,20 @@ def _find_setup_fault(
         summary = (
             f"the gateway's Service does not list *.{facts.domain} in the annotation that external-dns {name} reads"
         )
-        return _failed_verdict("external-dns-annotation", summary, evidence, remedy)
+        return _failed_verdict("external-dns-annotation", summary, remedy)
     return None
 
 
-def _judge_records(
-    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
-) -> CheckOutcome:
+def _judge_records(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
+    name = controller.full_name
     if facts.others and controller.owner in facts.others:
         summary = f"external-dns has the same owner ID, {controller.owner}, in this cluster and in cluster {facts.others[controller.owner]}"
         remedy = (
             "Set a different --txt-owner-id for each instance. Instances with the same ID delete each other's records."
         )
-        return _failed_verdict("external-dns-owner-shared", summary, evidence, remedy)
+        return _failed_verdict("external-dns-owner-shared", summary, remedy)
     if facts.error:
-        return _judge_error(facts, controller, name, evidence)
+        return _judge_error(facts, controller)
     if facts.zone and not facts.exists and controller.overlooks_zone(facts.zone):
         # only a warning, because the domain can have a hosted zone that this machine does not see
         summary = f"{facts.domain} is in the zone {facts.zone}, which the domain filters of external-dns {name} exclude"
@@ -365,71 +362,64 @@ def _judge_records(
             f"Set dns.external_dns.zone to {facts.zone}, and deploy again. If you have installed external-dns "
             f"yourself, add --domain-filter={facts.zone} to Deployment {name}."
         )
-        return CheckOutcome("warning", summary, evidence, remedy, code="external-dns-domain-filter")
-    return _judge_owner(facts, controller, name, evidence)
+        return CheckOutcome("warning", summary, (), remedy, code="external-dns-domain-filter")
+    return _judge_owner(facts, controller)
 
 
-def _advise_source(controller: ExternalDnsController, name: str) -> str:
+def _advise_source(controller: ExternalDnsController) -> str:
+    name = controller.full_name
     if controller.option("annotation-filter"):
         return f"Add the selected annotation to the gateway's Service (clusters[].gateway_annotations), or change the arguments of Deployment {name}."
     return f"Change the arguments of Deployment {name}."
 
 
-def _judge_missing_pod(
-    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
-) -> CheckOutcome:
+def _judge_missing_pod(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
+    name = controller.full_name
     if secret := facts.missing_secret:
         command = advise_credentials(facts.context, controller.namespace, secret, controller.key_of(secret))
         summary = f"external-dns {name} cannot start, because Secret {secret} does not exist"
         remedy = f"Write the credentials to the file that this command reads, and run it: {command}"
-        return CheckOutcome("failed", summary, evidence, remedy, code="external-dns-credentials", command=command)
+        return CheckOutcome("failed", summary, (), remedy, code="external-dns-credentials", command=command)
     summary = f"external-dns {name} has no ready pod" + (f": {facts.error}" if facts.error else "")
     remedy = (
         f"Read the external-dns log: {kubectl(facts.context, controller.namespace)} logs deployment/{controller.name}"
     )
-    return _failed_verdict("external-dns-not-ready", summary, evidence, remedy)
+    return _failed_verdict("external-dns-not-ready", summary, remedy)
 
 
-def _judge_error(
-    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
-) -> CheckOutcome:
+def _judge_error(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
     start = kubectl(facts.context, controller.namespace)
     remedy = external_dns_log.advise(facts.error)
     if controller.secrets:
         remedy += (
             f" After a change of its Secret, restart external-dns: {start} rollout restart deployment/{controller.name}"
         )
-    return CheckOutcome(
-        "failed" if facts.answered else "warning",
-        f"external-dns {name} reports an error: {facts.error}",
-        evidence,
-        remedy,
-        code="external-dns-error",
-        command=f"{start} logs deployment/{controller.name}",
-    )
+    status: CheckStatus = "failed" if facts.answered else "warning"
+    summary = f"external-dns {controller.full_name} reports an error: {facts.error}"
+    command = f"{start} logs deployment/{controller.name}"
+    return CheckOutcome(status, summary, (), remedy, code="external-dns-error", command=command)
 
 
-def _judge_owner(
-    facts: ExternalDnsFacts, controller: ExternalDnsController, name: str, evidence: tuple[str, ...]
-) -> CheckOutcome:
-    ok = CheckOutcome("ok", f"external-dns {name} creates the records for {facts.domain}", evidence)
+def _judge_owner(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
+    name = controller.full_name
+    ok = CheckOutcome("ok", f"external-dns {name} creates the records for {facts.domain}")
     if controller.blind:
         summary = f"external-dns {name} cannot read the zone for {facts.domain}: it does not remove records, and may overwrite other owners' records"
         remedy = f"Add --rfc2136-tsig-axfr to Deployment {name}, and allow its key to transfer the zone (BIND: allow-transfer)."
-        return CheckOutcome("warning", summary, evidence, remedy, code="external-dns-blind")
+        return CheckOutcome("warning", summary, (), remedy, code="external-dns-blind")
     if facts.registry is None or controller.first_option("registry", "txt") != "txt":
         return ok
     owners = _list_owners(facts.registry)
-    evidence = (*evidence, f"owner according to the TXT registry: {', '.join(sorted(owners)) or '(nobody)'}")
+    evidence = (f"owner according to the TXT registry: {', '.join(sorted(owners)) or '(nobody)'}",)
     if owners and controller.owner not in owners:
         summary = f"the record for {facts.domain} belongs to external-dns {', '.join(sorted(owners))}, not to {controller.owner}"
         remedy = f"Configure the controller with the owner ID from the record, or remove the record and its TXT records: {', '.join(facts.registry)}"
-        return _failed_verdict("external-dns-not-owner", summary, evidence, remedy)
+        return _failed_verdict("external-dns-not-owner", summary, remedy, *evidence)
     provider = controller.first_option("provider")
     if not facts.exists and provider in _STRICT and not controller.option("txt-wildcard-replacement"):
         summary = f"external-dns {name} cannot create *.{facts.domain}: {provider} rejects the accompanying TXT record a-*.{facts.domain}"
         remedy = f"Add --txt-wildcard-replacement=wildcard to Deployment {name}."
-        return _failed_verdict("external-dns-wildcard", summary, evidence, remedy)
+        return _failed_verdict("external-dns-wildcard", summary, remedy, *evidence)
     if facts.exists and not owners:
         summary = (
             f"the record for {facts.domain} has no owner in the external-dns registry, so external-dns never changes it"
@@ -449,5 +439,5 @@ def owner_of(text: str) -> str | None:
     return fields.get("external-dns/owner") if fields.get("heritage") == "external-dns" else None
 
 
-def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: str) -> CheckOutcome:
+def _failed_verdict(code: str, summary: str, remedy: str, *evidence: str) -> CheckOutcome:
     return CheckOutcome("failed", summary, evidence, remedy, code=code)

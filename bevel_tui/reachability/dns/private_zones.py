@@ -16,7 +16,8 @@ from dataclasses import replace
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Server, Zone, merge_answers
 from bevel_tui.reachability.dns.query import DnsClient
-from bevel_tui.tasks import stop_tasks
+from bevel_tui.reachability.dns_records import is_in_domain
+from bevel_tui.tasks import gather_or_stop, stop_tasks
 
 #: the first label of a name that only a wildcard can answer
 PROBE_LABEL = "bevel-tui-probe"
@@ -52,10 +53,10 @@ async def look_up_privately(
         return None
     # a domain without working public servers, such as one below .internal, exists only privately
     is_private = has_public_answer or not _is_blocked(public)
-    answers = await asyncio.gather(
+    own_answers = await gather_or_stop(
         *(_ask_harmlessly(wire, probe, name, is_in_use=is_in_use, is_private=is_private) for probe in own_views)
     )
-    answers = [answer for answer in answers if answer.addresses] or answers
+    answers = [answer for answer in own_answers if answer.addresses] or own_answers
     zone = Zone(await _find_zone_name(wire, answers[0].server, random_name), tuple(answer.server for answer in answers))
     return replace(merge_answers(name, zone, answers), source="private-zone" if is_private else "resolvers")
 
@@ -64,10 +65,10 @@ async def _find_own_views(
     wire: DnsClient, resolvers: Sequence[Server], zone: Zone, name: str
 ) -> tuple[list[Answer], bool]:
     """The resolvers' answers for a random name that differ from the public ones, and whether a public server answered."""
-    probes = await asyncio.gather(*(wire.ask(server, name, recursion=True, unchecked=True) for server in resolvers))
+    probes = await gather_or_stop(*(wire.ask(server, name, recursion=True, unchecked=True) for server in resolvers))
     # after the resolvers, so that a record that was created meanwhile is not taken for a private one
-    public_probes = await asyncio.gather(*(wire.ask(server, name) for server in zone.servers))
-    public_probes = [answer for answer in public_probes if answer.is_definite]
+    public_answers = await gather_or_stop(*(wire.ask(server, name) for server in zone.servers))
+    public_probes = [answer for answer in public_answers if answer.is_definite]
     own_views = [probe for probe in probes if probe.is_definite and _has_own_view(probe, public_probes, zone.name)]
     return own_views, bool(public_probes)
 
@@ -79,7 +80,7 @@ def _is_blocked(public: Lookup) -> bool:
 
 
 def _has_own_view(probe: Answer, public_probes: Sequence[Answer], public_zone: str | None) -> bool:
-    if public_zone and probe.soa is not None and not probe.chain and not f".{probe.soa[0]}".endswith(f".{public_zone}"):
+    if public_zone and probe.soa is not None and not probe.chain and not is_in_domain(probe.soa[0], public_zone):
         return False  # it has cached that the public zone is missing, or it filters the domain
     return not any(_is_same_view(probe, public) for public in public_probes)
 

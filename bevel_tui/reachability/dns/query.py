@@ -5,7 +5,6 @@ Functions import dnspython when they run, because it costs a fifth of a second a
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import functools
 import time
@@ -14,7 +13,9 @@ from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Literal
 
 from bevel_tui.reachability.dns.answers import Answer, Outcome, Server
+from bevel_tui.reachability.dns_records import is_in_domain
 from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.tasks import gather_or_stop
 
 if TYPE_CHECKING:
     import dns.message
@@ -69,10 +70,8 @@ class DnsClient:
     async def ask(self, server: Server, name: str, *, recursion: bool = False, unchecked: bool = False) -> Answer:
         """Ask `server` for A and AAAA records of `name`, and combine the answers."""
         started = time.perf_counter()
-        four, six = await asyncio.gather(
-            *(self.query(server, name, kind, recursion=recursion, unchecked=unchecked) for kind in ("A", "AAAA"))
-        )
-        answers = (_read_answer(server, name, four), _read_answer(server, name, six))
+        query = functools.partial(self.query, server, name, recursion=recursion, unchecked=unchecked)
+        answers = (_read_answer(server, name, reply) for reply in await gather_or_stop(query("A"), query("AAAA")))
         return replace(_combine_answers(*answers), took=time.perf_counter() - started)
 
     async def read_set(
@@ -127,7 +126,7 @@ class DnsClient:
         for rrset in (*message.answer, *message.authority):
             owner = _name_text(rrset.name)
             # not the SOA of an alias's target
-            if rrset.rdtype == dns.rdatatype.SOA and f".{name}".endswith(f".{owner}"):
+            if rrset.rdtype == dns.rdatatype.SOA and is_in_domain(name, owner):
                 return Authority(owner=owner)
         if message.rcode() == dns.rcode.NOERROR and message.answer:
             # for an alias, the answer has no SOA record, although the server is authoritative
@@ -267,14 +266,8 @@ def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
     message = reply.message
     if message is None:
         return Answer(server, name, reply.outcome, detail=reply.detail, transport=reply.transport)
-    base = Answer(
-        server,
-        name,
-        "answer",
-        authoritative=bool(message.flags & dns.flags.AA),
-        transport=reply.transport,
-        extended=_extended_errors(message),
-    )
+    is_authoritative, errors = bool(message.flags & dns.flags.AA), _extended_errors(message)
+    base = Answer(server, name, "answer", authoritative=is_authoritative, transport=reply.transport, extended=errors)
     rcode = message.rcode()
     if rcode == dns.rcode.REFUSED:
         return replace(base, outcome="refused", detail="the server does not answer queries for this name")

@@ -13,7 +13,7 @@ from typing import Literal, get_args
 from bevel_tui.reachability.dns import terraform
 from bevel_tui.reachability.dns.record_sets import RecordSet, list_record_sets, list_zones
 from bevel_tui.reachability.dns.zone_changes import NameContent, is_done, list_changes
-from bevel_tui.reachability.dns_records import zone_line
+from bevel_tui.reachability.dns_records import is_in_domain, zone_line
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
@@ -38,7 +38,7 @@ def render_domain(domain: DomainState | DnsWaiting, form: Form) -> str:
 
 def get_changes(domain: DomainState | DnsWaiting) -> Sequence[DnsChange]:
     """Return a domain's changes. The events of earlier versions have only records, and at most one zone."""
-    inside = (record.name for record in domain.records if f".{record.name}".endswith(f".{domain.zone}"))
+    inside = (record.name for record in domain.records if is_in_domain(record.name, domain.zone))
     return domain.changes or list_changes(domain.records, dict.fromkeys(inside, NameContent(domain.zone)))
 
 

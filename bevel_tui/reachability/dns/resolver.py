@@ -17,11 +17,13 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from bevel_tui.reachability.dns.answers import Answer, Lookup, Outcome, Server, Zone, merge_answers
+from bevel_tui.reachability.dns.answers import Answer, Lookup, Server, Zone, merge_answers
 from bevel_tui.reachability.dns.private_zones import PodNames, look_up_in_system, look_up_privately
 from bevel_tui.reachability.dns.query import DnsClient, skip_https_support
+from bevel_tui.reachability.dns_records import is_in_domain
 from bevel_tui.reachability.gateway_addresses import is_aws_name, is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.tasks import gather_or_stop
 
 #: servers of a parent zone that are tried before the search ends
 _TRIES = 3
@@ -57,12 +59,7 @@ class Resolver:
 
     @classmethod
     def choose(
-        cls,
-        dialer: Dialer,
-        *,
-        authority: str | None = None,
-        resolvers: Sequence[str] = (),
-        timeout: float = 2.0,
+        cls, dialer: Dialer, *, authority: str | None = None, resolvers: Sequence[str] = (), timeout: float = 2.0
     ) -> Resolver:
         """The resolver for a run: the sandbox's server (`authority`), or else the resolvers of this machine and of
         the preset."""
@@ -87,12 +84,7 @@ class Resolver:
         return DnsClient(self.dialer, self.timeout)
 
     async def lookup(
-        self,
-        name: str,
-        *,
-        accept: Callable[[Lookup], bool] | None = None,
-        is_in_use: bool = False,
-        _depth: int = 0,
+        self, name: str, *, accept: Callable[[Lookup], bool] | None = None, is_in_use: bool = False, _depth: int = 0
     ) -> Lookup:
         """Return the first answer that the caller accepts: of the hosts file, the public servers, a private zone, or pods.
 
@@ -111,7 +103,7 @@ class Resolver:
 
     def _look_up_locally(self, name: str) -> Lookup | None:
         for domain, address in self.domains.items():
-            if f".{name}".endswith(f".{domain}"):
+            if is_in_domain(name, domain):
                 return Lookup.from_source(name, "the description of the local clusters", (address,), "authorities")
         if listed_addresses := self._find_in_hosts_file(name):
             return Lookup.from_source(name, str(self.hosts_file), listed_addresses, "hosts-file")
@@ -143,7 +135,7 @@ class Resolver:
         AWS tells the name of a load balancer minutes before it exists, so no resolver may cache that it is missing.
         """
         names = [address for address in addresses if not is_ip(address)]
-        lookups = await asyncio.gather(
+        lookups = await gather_or_stop(
             *(self.lookup(name, accept=has_addresses, is_in_use=not is_aws_name(name)) for name in names)
         )
         return tuple(address for lookup in lookups for address in lookup.addresses)
@@ -238,24 +230,21 @@ class Resolver:
 
     def forget(self, name: str) -> None:
         """Search again when this name is requested next."""
-        for zone_name in [zone_name for zone_name in self._walked if f".{name}".endswith(f".{zone_name}")]:
+        for zone_name in [zone_name for zone_name in self._walked if is_in_domain(name, zone_name)]:
             del self._walked[zone_name]
         self._zones.pop(name, None)
 
     def _nearest_known_zone(self, name: str) -> Zone | None:
         """The deepest known zone above `name`."""
-        zones_above = [zone for zone_name, zone in self._walked.items() if f".{name}".endswith(f".{zone_name}")]
+        zones_above = [zone for zone_name, zone in self._walked.items() if is_in_domain(name, zone_name)]
         return max(zones_above, key=lambda zone: len(zone.name or ""), default=None)
 
     async def _find_zone(self, name: str) -> Zone:
         zone = await self._follow_delegations(name)
-        if zone.servers:
-            return zone
-        local_zone = await self._authorities_among_resolvers(name)
-        return local_zone if local_zone is not None else zone
+        return zone if zone.servers else await self._authorities_among_resolvers(name) or zone
 
     async def _ask_all(self, servers: Sequence[Server], name: str, *, recursion: bool = False) -> tuple[Answer, ...]:
-        return tuple(await asyncio.gather(*(self.wire.ask(server, name, recursion=recursion) for server in servers)))
+        return await gather_or_stop(*(self.wire.ask(server, name, recursion=recursion) for server in servers))
 
     async def _follow_delegations(self, name: str) -> Zone:
         """Follow the delegations from the top-level domain down. Recursive resolvers are asked only for the top-level
@@ -328,23 +317,19 @@ class Resolver:
             four = tuple(address for address in addresses if ":" not in address)
             return tuple(Server(address, 53, name) for address in four or addresses)
 
-        servers_by_name = await asyncio.gather(*(find_servers(name) for name in names))
+        servers_by_name = await gather_or_stop(*(find_servers(name) for name in names))
         return tuple(dict.fromkeys(server for servers in servers_by_name for server in servers))
 
     async def _authorities_among_resolvers(self, name: str) -> Zone | None:
         """Recursive resolvers that are authoritative for the zone, as is common for company domains. They are asked
         without recursion."""
-        authorities = await asyncio.gather(*(self.wire.authority(server, name) for server in self.recursive))
-        authoritative_resolvers = [
-            (server, reply)
+        authorities = await gather_or_stop(*(self.wire.authority(server, name) for server in self.recursive))
+        owners = [
+            (server, reply.owner)
             for server, reply in zip(self.recursive, authorities, strict=True)
             if reply.owner is not None
         ]
-        return (
-            Zone(authoritative_resolvers[0][1].owner, tuple(server for server, _ in authoritative_resolvers))
-            if authoritative_resolvers
-            else None
-        )
+        return Zone(owners[0][1], tuple(server for server, _ in owners)) if owners else None
 
 
 def has_addresses(lookup: Lookup) -> bool:
@@ -362,7 +347,7 @@ def _choose_local_view(public: Lookup, private: Lookup) -> Lookup:
 
 
 def _is_deeper(delegation: str, zone: str, name: str) -> bool:
-    return delegation != zone and delegation.endswith(f".{zone}") and (f".{name}").endswith(f".{delegation}")
+    return delegation != zone and delegation.endswith(f".{zone}") and is_in_domain(name, delegation)
 
 
 def system_servers() -> tuple[Server, ...]:
@@ -376,9 +361,6 @@ def system_servers() -> tuple[Server, ...]:
     except (dns.exception.DNSException, OSError):
         return ()
     return tuple(Server(str(address), configured.port) for address in configured.nameservers)
-
-
-__all__ = ["Answer", "Lookup", "Outcome", "Resolver", "Server", "Zone", "system_servers"]
 
 
 def find_path() -> Path:

@@ -21,6 +21,7 @@ from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.problem import Problem, ProblemError
+from bevel_tui.tasks import gather_or_stop
 
 if TYPE_CHECKING:
     import dns.message
@@ -31,6 +32,7 @@ MARK = "_bevel-tui"
 _TYPES = ("A", "AAAA", "CNAME")
 #: retries after the zone changed between reading and writing
 _RACES = 3
+_PRIMARY_REMEDY = "Set dns.rfc2136.server to the zone's primary server."
 
 Sets = dict[str, frozenset[str]]
 
@@ -132,17 +134,16 @@ class Updater:
             settled = self._compare_records(domain, present, aim, {network, *friends})
             if settled is not None:
                 return settled
-            update = await self._build_publication(domain, wanted, network, present)
+            update = self._build_publication(domain, wanted, network, present)
             if await self._send_update(update, present.zone):
                 outcome: Literal["created", "replaced"] = "replaced" if present.wild else "created"
-                return UpdateResult(
-                    outcome, present.zone, f"{outcome} {star} ({_describe_records(aim)}) in zone {present.zone}"
-                )
+                words = f"{outcome} {star} ({_describe_records(aim)}) in zone {present.zone}"
+                return UpdateResult(outcome, present.zone, words)
         problem = f"another client keeps changing {star}"
         remedy = "Find out what else is updating the zone, and make sure that only one program updates it."
         raise UpdateError("update-race", problem, remedy)
 
-    async def _build_publication(
+    def _build_publication(
         self, domain: str, wanted: Sequence[DnsRecord], network: str, present: _CurrentRecords
     ) -> dns.update.UpdateMessage:
         star, mark = f"*.{domain}", present.mark
@@ -152,10 +153,10 @@ class Updater:
             problem = (
                 f"{star} has records of other types, which cannot coexist with an alias ({_describe_records(aim)})"
             )
-            raise UpdateError("update-record-taken", problem, self._remedy_taken(domain, star))
+            raise UpdateError("update-record-taken", problem, _advise_taken(domain))
         had_bare = mark is not None and mark.bare
         gets_bare = _can_use_domain(domain, present, aim, is_ours=had_bare)
-        update = await self._new_update(present.zone)
+        update = self._new_update(present.zone)
         self._add_prerequisites(update, domain, present, alias=is_alias, bare=gets_bare or had_bare)
         records = [record for record in wanted if record.name == star]
         _replace_addresses(update, star, records)
@@ -195,10 +196,14 @@ class Updater:
             if present.wild == aim:
                 return UpdateResult("found", present.zone, f"{star} is already correct")
             if present.wild or mark is not None:
-                raise self._record_taken_error(star, present, mark)
+                whose = f"network {mark.network}" if mark is not None else "somebody else"
+                problem = (
+                    f"{star} already exists and belongs to {whose} ({_describe_records(present.wild) or 'no address'})"
+                )
+                raise UpdateError("update-record-taken", problem, _advise_taken(domain))
         elif mark.digest != _digest_records(present.wild) and present.wild != aim:
             problem = f"another client has changed {star} since bevel-tui wrote it ({_describe_records(present.wild)})"
-            raise UpdateError("update-record-changed", problem, self._remedy_taken(domain, star))
+            raise UpdateError("update-record-changed", problem, _advise_taken(domain))
         elif present.wild == aim and (not mark.bare or present.bare == aim or ("CNAME" in aim and not present.bare)):
             # servers ignore an alias for a name that has other records, and an answer to ANY need not contain all of
             # them (RFC 8482)
@@ -220,7 +225,7 @@ class Updater:
             if mark.network != network and not present.leads_to(addresses):
                 return UpdateResult("left", present.zone, f"{star} belongs to network {mark.network}")
             is_unchanged = mark.digest == _digest_records(present.wild)
-            update = await self._new_update(present.zone)
+            update = self._new_update(present.zone)
             bare = mark.bare and present.bare == present.wild
             self._add_prerequisites(update, domain, present, alias=False, bare=bare)
             if is_unchanged:
@@ -230,9 +235,8 @@ class Updater:
             update.delete(f"{MARK}.{domain}.", "TXT")
             if await self._send_update(update, present.zone):
                 if not is_unchanged:
-                    return UpdateResult(
-                        "left", present.zone, f"another client has changed {star}, so bevel-tui does not remove it"
-                    )
+                    words = f"another client has changed {star}, so bevel-tui does not remove it"
+                    return UpdateResult("left", present.zone, words)
                 return UpdateResult("removed", present.zone, f"removed {star} from zone {present.zone}")
         problem = f"another client keeps changing {star}"
         raise UpdateError("update-race", problem, "Remove the records manually.")
@@ -271,7 +275,7 @@ class Updater:
             remedy = "Open port 53 (UDP and TCP) to the server, or correct dns.rfc2136.server."
             raise UpdateError("update-server-silent", problem, remedy, passing=True)
         problem = f"{server.label} does not host the zone for {domain}"
-        raise UpdateError("update-not-authoritative", problem, "Set dns.rfc2136.server to the zone's primary server.")
+        raise UpdateError("update-not-authoritative", problem, _PRIMARY_REMEDY)
 
     async def _read_records(self, domain: str) -> _CurrentRecords:
         """The zone and the present records of a domain, asked without recursion."""
@@ -280,7 +284,7 @@ class Updater:
         zone = await self._find_zone(wire, server, domain)
         star, mark = f"*.{domain}", f"{MARK}.{domain}"
         questions = [*product((star, domain), (*_TYPES, "ANY")), (mark, "TXT")]
-        replies = await asyncio.gather(*(wire.query(server, name, kind) for name, kind in questions))
+        replies = await gather_or_stop(*(wire.query(server, name, kind) for name, kind in questions))
         sets: dict[str, Sets] = {star: {}, domain: {}, mark: {}}
         names_with_other_types = set()
         for (name, kind), reply in zip(questions, replies, strict=True):
@@ -297,9 +301,7 @@ class Updater:
 
     # ------------------------------------------------------------ writing
 
-    async def _new_update(self, zone: str) -> dns.update.UpdateMessage:
-        import binascii
-
+    def _new_update(self, zone: str) -> dns.update.UpdateMessage:
         import dns.exception
         import dns.name
         import dns.tsig
@@ -309,7 +311,7 @@ class Updater:
             return dns.update.UpdateMessage(zone)
         try:
             key = dns.tsig.Key(self.key.name, self.key.secret, dns.name.from_text(self.key.algorithm))
-        except (binascii.Error, ValueError, dns.exception.DNSException):
+        except (ValueError, dns.exception.DNSException):
             problem = f"the TSIG key {self.key.name} is not valid base64"
             raise UpdateError(
                 "update-key-invalid", problem, "Correct the secret that dns.rfc2136.key refers to."
@@ -350,9 +352,8 @@ class Updater:
             answer = await dns.asyncquery.tcp(update, server.address, timeout=self.timeout, port=server.port)
         except dns.tsig.PeerBadKey:
             problem = f"{server.label} does not have the TSIG key {name}"
-            raise UpdateError(
-                "update-key-unknown", problem, "Correct dns.rfc2136.key_name, or add the key to the server."
-            ) from None
+            remedy = "Correct dns.rfc2136.key_name, or add the key to the server."
+            raise UpdateError("update-key-unknown", problem, remedy) from None
         except (dns.tsig.PeerBadSignature, dns.tsig.BadSignature, dns.tsig.PeerError):
             problem = f"{server.label} has a different secret or algorithm for the TSIG key {name}"
             remedy = "Correct the secret that dns.rfc2136.key refers to, or correct key_algorithm."
@@ -380,23 +381,16 @@ class Updater:
             raise UpdateError("update-refused", problem, remedy)
         if rcode in (dns.rcode.NOTAUTH, dns.rcode.NOTZONE):
             problem = f"{server.label} is not a primary server for zone {zone} ({dns.rcode.to_text(rcode)})"
-            raise UpdateError(
-                "update-not-authoritative", problem, "Set dns.rfc2136.server to the zone's primary server."
-            )
+            raise UpdateError("update-not-authoritative", problem, _PRIMARY_REMEDY)
         problem = f"{server.label} rejected the update: {dns.rcode.to_text(rcode)}"
         raise UpdateError("update-failed", problem, "Read that server's log.", passing=rcode == dns.rcode.SERVFAIL)
 
-    def _record_taken_error(self, star: str, present: _CurrentRecords, mark: OwnerMark | None) -> UpdateError:
-        whose = f"network {mark.network}" if mark is not None else "somebody else"
-        problem = f"{star} already exists and belongs to {whose} ({_describe_records(present.wild) or 'no address'})"
-        return UpdateError("update-record-taken", problem, self._remedy_taken(star[2:], star))
 
-    @staticmethod
-    def _remedy_taken(domain: str, star: str) -> str:
-        return (
-            f"If the records for {star} and {MARK}.{domain} are no longer needed, remove them. "
-            "Otherwise, use another domain for the cluster, or set the cluster's dns field to manual."
-        )
+def _advise_taken(domain: str) -> str:
+    return (
+        f"If the records for *.{domain} and {MARK}.{domain} are no longer needed, remove them. "
+        "Otherwise, use another domain for the cluster, or set the cluster's dns field to manual."
+    )
 
 
 def _record_sets(records: Sequence[DnsRecord], name: str) -> Sets:

@@ -12,7 +12,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Literal, NamedTuple, Protocol
+from typing import Literal, Protocol
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Server
 from bevel_tui.reachability.dns.explain_wrong_answers import PROXY_ADVICE, is_proxied, resolver_fault
@@ -21,6 +21,7 @@ from bevel_tui.reachability.dns_records import is_ip, leads_there, records, zone
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
 from bevel_tui.records.events import DnsChange, DnsRecord
 from bevel_tui.records.text import address_names
+from bevel_tui.tasks import gather_or_stop
 
 Mode = Literal["manual", "external-dns", "rfc2136", "skip"]
 
@@ -111,27 +112,30 @@ async def gate(
         return
     wanted_records = records(domain, expected, ttl, hosts, mode)
     names = tuple(dict.fromkeys(host for host in hosts if not is_ip(host))) or (f"{PROBE_LABEL}.{domain}",)
+    unanswered = GateState(domain, False, wanted_records, zone_lines(wanted_records))
     last: GateState | None = None
     pause = first
     behind_them = _Followers(resolver, patience)
     while True:
-        round_result = await _ask_servers(domain, names, expected, resolver, mode)
-        if round_result.agreed:
-            is_public = round_result.agreed[0].source == "authorities"
-            if last is not None and resolver.recursive and is_public and not behind_them.asked:
+        state, agreed = await _ask_servers(unanswered, names, expected, resolver, mode)
+        late = 0
+        if agreed:
+            if last is not None and resolver.recursive and agreed[0].source == "authorities" and not behind_them.asked:
                 waiting_for = "the recursive resolvers to answer"
-                yield replace(last, servers=round_result.servers, zone=round_result.zone, waiting_for=waiting_for)
-            round_result = await behind_them.follow(round_result)
-            round_result = await _look_for_private_zone(round_result, domain, expected, resolver)
-        state = round_result.make_state(domain, wanted_records)
+                yield replace(last, servers=state.servers, zone=state.zone, waiting_for=waiting_for)
+            state, late = await behind_them.follow(state, agreed)
+            if state.behind and (hidden := await _look_for_private_zone(state, agreed[0], expected, resolver)):
+                state, late = hidden, 0
+        if not state.ready:
+            state = replace(state, behind={})
         if state != last:
             yield state
-            if not round_result.late:  # a resolver's time that runs down is no sign of life
+            if not late:  # a resolver's time that runs down is no sign of life
                 pause = first
             last = state
-        if round_result.ready:
+        if state.ready:
             return
-        await sleep(min(max(round_result.late, first), longest) if round_result.late else pause)
+        await sleep(min(max(late, first), longest) if late else pause)
         pause = min(pause * 1.5, longest)
 
 
@@ -142,41 +146,6 @@ def _judge_without_questions(domain: str, expected: Sequence[str], patience: flo
         problem = f"the gateway to regain the address {address}, which the host names contain"
         return GateState(domain, False, addresses=tuple(expected), waiting_for=problem)
     return GateState(domain, True, addresses=tuple(expected))
-
-
-class _Round(NamedTuple):
-    """The findings of one round of questions."""
-
-    ready: bool
-    servers: dict[str, str]
-    addresses: tuple[str, ...]
-    waiting_for: str
-    zone: str | None = None
-    #: the answer of the authoritative servers for every name, once they agree
-    agreed: tuple[Lookup, ...] = ()
-    #: resolvers with another answer
-    behind: dict[str, str] = {}  # noqa: RUF012 - a NamedTuple's default, never written to
-    #: seconds until the cached answer of the last resolver expires
-    late: int = 0
-    elsewhere: tuple[str, ...] = ()
-    is_only_inside: bool = False
-    is_hidden: bool = False
-
-    def make_state(self, domain: str, wanted_records: tuple[DnsRecord, ...]) -> GateState:
-        return GateState(
-            domain,
-            self.ready,
-            wanted_records,
-            zone_lines(wanted_records),
-            self.servers,
-            self.addresses,
-            self.waiting_for,
-            self.zone,
-            self.behind if self.ready else {},
-            self.elsewhere,
-            self.is_only_inside,
-            is_hidden=self.is_hidden,
-        )
 
 
 class _Followers:
@@ -197,29 +166,25 @@ class _Followers:
         """Whether the resolvers were asked before."""
         return self._ends is not None
 
-    async def follow(self, agreed: _Round) -> _Round:
-        """Add the resolvers' answers to the round. It is not ready while a wrong cached answer will expire in time."""
+    async def follow(self, state: GateState, agreed: Sequence[Lookup]) -> tuple[GateState, int]:
+        """Add the resolvers' answers to the state. It is not ready while a wrong cached answer will expire in time.
+        Also returns the seconds until the last one expires."""
         current_time = asyncio.get_running_loop().time()
         if self._ends is None:
             self._ends = current_time + self._patience
         # if authoritative servers give different answers (a changing ALIAS), a resolver could still cache a missing
         # name
-        open_ends = [lookup for lookup in agreed.agreed if lookup.name not in self._done and lookup.outcome == "answer"]
+        open_ends = [lookup for lookup in agreed if lookup.name not in self._done and lookup.outcome == "answer"]
         late: list[tuple[int, str]] = []
-        answers = await asyncio.gather(*(self._resolver.here(lookup) for lookup in open_ends))
+        answers = await gather_or_stop(*(self._resolver.here(lookup) for lookup in open_ends))
         for lookup, resolver_answers in zip(open_ends, answers, strict=True):
             waits = self._store_answers(lookup, resolver_answers)
             late += [(seconds, resolver) for seconds, resolver in waits if current_time + seconds <= self._ends]
         behind = {resolver: next(iter(wrong.values())) for resolver, wrong in self._wrong.items() if wrong}
-        resolver_states = {**self._right, **behind}
         seconds, waiting_for = max(late, default=(0, ""))
-        return agreed._replace(
-            ready=not late,
-            servers={**agreed.servers, **resolver_states},
-            behind=behind,
-            waiting_for=waiting_for,
-            late=max(seconds, 1) if late else 0,
-        )
+        servers = {**state.servers, **self._right, **behind}
+        state = replace(state, ready=not late, servers=servers, behind=behind, waiting_for=waiting_for)
+        return state, max(seconds, 1) if late else 0
 
     def _store_answers(self, lookup: Lookup, answers: Sequence[Answer]) -> list[tuple[int, str]]:
         """Store the answers of all resolvers for a name. Returns the waits for wrong ones."""
@@ -236,7 +201,7 @@ class _Followers:
             self._right[resolver] = answer.words
             self._wrong.get(resolver, {}).pop(lookup.name, None)
             return None
-        seconds = answer.ttl if answer.outcome == "answer" else answer.negative_ttl
+        seconds = answer.cached_seconds
         passes = fault.code in ("dns-negative-cache", "dns-resolver-stale") and seconds is not None
         answer_text = answer.words.partition(", cached")[0]
         self._right.setdefault(resolver, "")
@@ -248,16 +213,18 @@ class _Followers:
 
 
 async def _look_for_private_zone(
-    agreed: _Round, domain: str, expected: Sequence[str], resolver: GateResolver
-) -> _Round:
-    """A resolver's other answer does not expire if it comes from a zone of its own."""
-    private = await resolver.find_private_view(agreed.agreed[0]) if agreed.behind else None
+    state: GateState, public: Lookup, expected: Sequence[str], resolver: GateResolver
+) -> GateState | None:
+    """A resolver's other answer does not expire if it comes from a zone of its own. None without such a zone."""
+    private = await resolver.find_private_view(public)
     if private is None or _leads_to_gateway(private, expected, await resolver.find_gateway_addresses(expected)):
-        return agreed
+        return None
     zone = f"the private zone {private.zone.name}" if private.zone.name else "a private zone"
     answer = f"{private.name}: {_describe_wrong_answer(private, expected)}"
-    problem = f"the records for {domain} in {zone}, which hides the right public records from this machine ({answer})"
-    return agreed._replace(ready=True, late=0, waiting_for=problem, zone=private.zone.name, is_hidden=True)
+    problem = (
+        f"the records for {state.domain} in {zone}, which hides the right public records from this machine ({answer})"
+    )
+    return replace(state, ready=True, waiting_for=problem, zone=private.zone.name, is_hidden=True)
 
 
 def _resolver_of(answer: Answer) -> str:
@@ -265,29 +232,33 @@ def _resolver_of(answer: Answer) -> str:
 
 
 async def _ask_servers(
-    domain: str, names: Sequence[str], expected: Sequence[str], resolver: GateResolver, mode: Mode
-) -> _Round:
-    """Ask one question per name. Only the first name is asked until its answer is correct, to save requests."""
+    state: GateState, names: Sequence[str], expected: Sequence[str], resolver: GateResolver, mode: Mode
+) -> tuple[GateState, tuple[Lookup, ...]]:
+    """Add the answers of the authoritative servers to the state, and return their lookups if all are right.
+
+    Only the first name is asked until its answer is correct, to save requests.
+    """
     behind = await resolver.find_gateway_addresses(expected)
 
     def is_right(lookup: Lookup) -> bool:
         return _leads_to_gateway(lookup, expected, behind)
 
-    def wait_for(lookup: Lookup) -> str:
-        return _describe_wait(domain, lookup, expected, mode)
+    def wait_for(lookup: Lookup, servers: dict[str, str]) -> GateState:
+        waiting_for = _describe_wait(state.domain, lookup, expected, mode)
+        return replace(state, servers=servers, waiting_for=waiting_for, zone=lookup.zone.name)
 
     first = await resolver.lookup(names[0], accept=is_right)
-    servers = _describe_servers(first)
     if not is_right(first):
         elsewhere = first.addresses if first.source == "authorities" else ()
-        return _Round(False, servers, (), wait_for(first), first.zone.name, elsewhere=elsewhere)
-    lookups = (first, *await asyncio.gather(*(resolver.lookup(name, accept=is_right) for name in names[1:])))
+        return replace(wait_for(first, _describe_servers(first)), elsewhere=elsewhere), ()
+    lookups = (first, *await gather_or_stop(*(resolver.lookup(name, accept=is_right) for name in names[1:])))
     for lookup in lookups:
         if not is_right(lookup):
-            servers = {answer.server.label: f"{lookup.name}: {answer.words}" for answer in lookup.answers}
-            return _Round(False, servers, (), wait_for(lookup), lookup.zone.name)
-    is_only_inside = any(lookup.source == "pods" for lookup in lookups)
-    return _Round(True, servers, first.addresses, "", first.zone.name, lookups, is_only_inside=is_only_inside)
+            return wait_for(lookup, {each.server.label: f"{lookup.name}: {each.words}" for each in lookup.answers}), ()
+    state = replace(
+        state, ready=True, servers=_describe_servers(first), addresses=first.addresses, zone=first.zone.name
+    )
+    return replace(state, is_only_inside=any(lookup.source == "pods" for lookup in lookups)), lookups
 
 
 def _describe_servers(lookup: Lookup) -> dict[str, str]:

@@ -6,16 +6,16 @@ a web site or mail. It gets a record only if it has none, or the same as the wil
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.reachability.dns.answers import Lookup, Server
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, make_random_name
 from bevel_tui.reachability.dns.resolver import Resolver
-from bevel_tui.reachability.dns_records import is_ip, leads_there
+from bevel_tui.reachability.dns_records import is_in_domain, is_ip, leads_there
 from bevel_tui.reachability.gateway_addresses import is_aws_name
 from bevel_tui.records.events import DnsChange, DnsRecord
+from bevel_tui.tasks import gather_or_stop
 
 _ADDRESS_TYPES = ("CNAME", "A", "AAAA")
 #: the types that are usual beside an address. An alias tolerates none of them (RFC 1034, 3.6.2).
@@ -37,7 +37,7 @@ async def read_changes(
 ) -> tuple[DnsChange, ...]:
     """Compare the records from `dns_records.records` with their zones. `addresses` are all those of the gateway."""
     names = list(dict.fromkeys(record.name for record in wanted))
-    contents = await asyncio.gather(
+    contents = await gather_or_stop(
         *(_read_name(resolver, name, addresses, is_host=_is_host(name, names)) for name in names)
     )
     behind = await resolver.find_gateway_addresses(addresses)
@@ -58,9 +58,8 @@ def list_changes(
         zone = content.zone or guess_zone(name)
         wildcard = contents.get(f"*.{name}", NameContent())
         is_optional = any(record.name == f"*.{name}" for record in wanted)
-        if is_optional and not _may_set_domain(
-            content, wildcard, is_alias=records[0].type == "CNAME", is_apex=name == zone
-        ):
+        is_alias = records[0].type == "CNAME"
+        if is_optional and not _may_set_domain(content, wildcard, is_alias=is_alias, is_apex=name == zone):
             continue
         if _is_right_otherwise(content.records or (), records, gateway):
             continue
@@ -84,7 +83,7 @@ def move_into_zone(change: DnsChange, zone: str) -> DnsChange | None:
     """
     if change.zone == zone:
         return change
-    is_inside = f".{change.name}".endswith(f".{zone}")
+    is_inside = is_in_domain(change.name, zone)
     is_guessed = change.present is None and change.zone == guess_zone(change.name)
     if not is_inside or not (zone.endswith(f".{change.zone}") or is_guessed):
         return None
@@ -129,15 +128,10 @@ class _ZoneReader:
     async def read(self, name: str, kinds: Sequence[str] = _ADDRESS_TYPES) -> list[tuple[str, str, int]] | None:
         """Triples (type, value, TTL). None if a question gets no answer."""
         wire = self.resolver.wire
-        sets = await asyncio.gather(
+        sets = await gather_or_stop(
             *(wire.read_set(self.server, name, kind, recursion=self.recursion) for kind in kinds)
         )
-        entries: list[tuple[str, str, int]] = []
-        for each in sets:
-            if each is None:
-                return None
-            entries += each
-        return entries
+        return None if None in sets else [entry for entries in sets for entry in entries or ()]
 
     async def is_inherited(self, name: str, entries: Sequence[tuple[str, str, int]], *, is_private: bool) -> bool:
         """Whether the entries for a name come from a wildcard further up."""

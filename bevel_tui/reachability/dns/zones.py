@@ -5,7 +5,6 @@ All servers get the same few questions, without recursion.
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal
@@ -14,20 +13,20 @@ from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns.answers import Server, Zone, words_of
 from bevel_tui.reachability.dns.dnssec import UNSIGNED, SignatureResult, check_signatures
 from bevel_tui.reachability.dns.query import DnsClient
+from bevel_tui.reachability.remedies import NO_AUTHORITY_REMEDY
+from bevel_tui.tasks import gather_or_stop
 
 State = Literal["serves", "lame", "silent"]
 
 
 @dataclass(frozen=True, slots=True)
 class ServedZone:
-    """One server's data about a zone. `minimum` is the caching time of a missing name in seconds (RFC 2308: the
-    smaller of the SOA's TTL and its last field)."""
+    """One server's data about a zone."""
 
     server: Server
     state: State
     words: str
     serial: int | None = None
-    minimum: int | None = None
     nameservers: tuple[str, ...] = ()
 
 
@@ -57,9 +56,8 @@ async def survey_zone(wire: DnsClient, zone: Zone) -> ZoneFacts:
     """Ask every server of `zone` in parallel. Failures of servers are part of the result, never exceptions."""
     if zone.name is None or not zone.servers:
         return ZoneFacts(zone)
-    signed = asyncio.create_task(check_signatures(wire, zone))
-    served = await asyncio.gather(*(_ask_server(wire, server, zone.name) for server in zone.servers))
-    return ZoneFacts(zone, tuple(served), await signed)
+    asking = gather_or_stop(*(_ask_server(wire, server, zone.name) for server in zone.servers))
+    return ZoneFacts(zone, *await gather_or_stop(asking, check_signatures(wire, zone)))
 
 
 async def _ask_server(wire: DnsClient, server: Server, zone: str) -> ServedZone:
@@ -83,16 +81,11 @@ async def _ask_server(wire: DnsClient, server: Server, zone: str) -> ServedZone:
             problem = "refers to other servers instead of serving the zone"
         return ServedZone(server, "lame", problem)
     record = soa[0]
+    # the caching time of a missing name (RFC 2308)
     minimum = min(soa.ttl, record.minimum)
     names = await wire.nameservers(server, zone)
-    return ServedZone(
-        server,
-        "serves",
-        f"serves the zone, serial {record.serial}, resolvers cache negative answers for {minimum} s",
-        record.serial,
-        minimum,
-        names,
-    )
+    words = f"serves the zone, serial {record.serial}, resolvers cache negative answers for {minimum} s"
+    return ServedZone(server, "serves", words, record.serial, names)
 
 
 def judge(facts: ZoneFacts) -> CheckOutcome:
@@ -158,10 +151,7 @@ def _compare_delegation(facts: ZoneFacts, serving: Sequence[ServedZone]) -> Chec
 
 _NO_SERVERS = {
     "dns-no-resolver": "Configure a resolver on this machine (/etc/resolv.conf), or add one to dns.resolvers in the preset.",
-    "dns-unreachable": (
-        "Allow outgoing DNS traffic (port 53, UDP and TCP) to the zone's name servers, or add one of the zone's "
-        "servers to dns.resolvers in the preset."
-    ),
+    "dns-unreachable": NO_AUTHORITY_REMEDY,
     "dns-nameserver-unresolvable": "Add addresses for the zone's name servers (glue records at the registrar), or use other servers in its NS records.",
     "dns-delegation-broken": "Correct the NS records in the parent zone so that they point to this zone's name servers.",
 }

@@ -9,13 +9,14 @@ the same wrong answer, the cause is not inside the cluster.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from bevel_tui.reachability.dns_records import is_ip, normalize_address
+from bevel_tui.reachability.check_kind import CheckOutcome
+from bevel_tui.reachability.dns_records import is_ip, normalize_addresses
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog, Try
-from bevel_tui.records.checks import CheckResult, CheckStatus, split_target
+from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text import address_names
@@ -111,7 +112,7 @@ def find_troubles(
             continue
         failures = _list_closed_ports(host, probe_log) + _list_wrong_certificates(host, probe_log, here)
         wrong += failures
-        if is_ip(host) or set(map(normalize_address, inside)) <= set(map(normalize_address, outside)):
+        if is_ip(host) or normalize_addresses(inside) <= normalize_addresses(outside):
             continue
         difference = f"{host} resolves to {' '.join(inside)} in the cluster, but to {' '.join(outside)} on this machine"
         if failures:
@@ -187,11 +188,11 @@ def judge(
     for report in selected_reports:
         for to, cluster_questions in asked.items():
             local = here.get(to, LocalResults())
-            path = _judge_path(report, to, troubles_by_path, reports, local)
+            verdict = _judge_path(report, to, troubles_by_path, reports, local)
             if report.probe_log is not None:
                 facts = describe_hosts(cluster_questions, report.probe_log, local.ports, local.certificates)
-                path = path.model_copy(update={"facts": facts})
-            paths.append(path)
+                verdict = replace(verdict, facts=facts)
+            paths.append(_make_result(PATH, to, f"{report.cluster} -> {to}", report, verdict))
     return [*(_judge_pod(report) for report in selected_reports), *paths]
 
 
@@ -221,11 +222,10 @@ def _judge_pod(report: PodReport) -> CheckResult:
     evidence = tuple(f"NetworkPolicy {name} restricts egress from pods in that namespace" for name in report.policies)
     if report.probe_log is None:
         remedy = (report.problem.remedy or None) if report.problem is not None else None
-        return _new_result(
-            POD, report.cluster, target, "skipped", report.skipped, report, remedy=remedy, evidence=evidence
-        )
-    summary = f"a pod in {report.cluster} tested every gateway"
-    return _new_result(POD, report.cluster, target, "ok", summary, report, evidence=evidence)
+        verdict = CheckOutcome("skipped", report.skipped, evidence, remedy)
+    else:
+        verdict = CheckOutcome("ok", f"a pod in {report.cluster} tested every gateway", evidence)
+    return _make_result(POD, report.cluster, target, report, verdict)
 
 
 def _judge_path(
@@ -234,13 +234,12 @@ def _judge_path(
     troubles_by_path: Mapping[tuple[str, str], tuple[list[PodFailure], list[str]]],
     reports: Sequence[PodReport],
     here: LocalResults,
-) -> CheckResult:
-    target = f"{report.cluster} -> {to}"
+) -> CheckOutcome:
     if report.probe_log is None:
-        return _new_result(PATH, to, target, "skipped", f"not checked: {report.skipped}", report)
+        return CheckOutcome("skipped", f"not checked: {report.skipped}")
     if (report.cluster, to) not in troubles_by_path:
         reason = here.problems[0].summary if here.problems else "the cluster exposes no endpoints"
-        return _new_result(PATH, to, target, "skipped", f"not checked: {reason}", report)
+        return CheckOutcome("skipped", f"not checked: {reason}")
     wrong, remarks = troubles_by_path[report.cluster, to]
     if remarks and not wrong:
         summary = f"pods in {report.cluster} can reach {to}, but at different addresses than this machine uses"
@@ -248,31 +247,19 @@ def _judge_path(
             "No action is needed if you use split-horizon DNS or a private load balancer. "
             "Otherwise, correct the records for the cluster's resolver."
         )
-        return _new_result(
-            PATH,
-            to,
-            target,
-            "warning",
-            summary,
-            report,
-            code="path-other-address",
-            evidence=tuple(remarks),
-            remedy=remedy,
-        )
+        return CheckOutcome("warning", summary, tuple(remarks), remedy, code="path-other-address")
     if not wrong:
-        return _new_result(PATH, to, target, "ok", f"pods in {report.cluster} can reach the gateway in {to}", report)
+        return CheckOutcome("ok", f"pods in {report.cluster} can reach the gateway in {to}")
     sharing = [
         other_report.cluster
         for other_report in reports
         if _has_same_troubles(wrong, troubles_by_path.get((other_report.cluster, to)))
     ]
     pattern = _locate_failure(report.cluster, to, wrong, sharing, here)
-    evidence = tuple(trouble.words for trouble in wrong)
-    return _new_result(
-        PATH, to, target, "failed", _describe_failure(pattern, report.cluster, to, wrong, sharing), report,
-        code=f"path-{pattern}", evidence=(*evidence, *remarks), remedy=_choose_remedy(pattern, report, to, wrong),
-        command=_choose_command(pattern, report, wrong),
-    )  # fmt: skip
+    summary = _describe_failure(pattern, report.cluster, to, wrong, sharing)
+    evidence = (*(trouble.words for trouble in wrong), *remarks)
+    remedy, command = _choose_remedy(pattern, report, to, wrong), _choose_command(pattern, report, wrong)
+    return CheckOutcome("failed", summary, evidence, remedy, code=f"path-{pattern}", command=command)
 
 
 def _has_same_troubles(wrong: Sequence[PodFailure], other: tuple[list[PodFailure], list[str]] | None) -> bool:
@@ -358,30 +345,19 @@ def _choose_command(pattern: Pattern, report: PodReport, wrong: Sequence[PodFail
     return f"{kubectl(report.context, report.namespace)} get networkpolicy" if report.namespace else None
 
 
-def _new_result(
-    id: str,
-    cluster: str,
-    target: str,
-    status: CheckStatus,
-    summary: str,
-    report: PodReport,
-    *,
-    code: str | None = None,
-    evidence: tuple[str, ...] = (),
-    remedy: str | None = None,
-    command: str | None = None,
-) -> CheckResult:
+def _make_result(id: str, cluster: str, target: str, report: PodReport, verdict: CheckOutcome) -> CheckResult:
     return CheckResult(
         id=id,
         category="clusters",
         cluster=cluster,
         target=target,
-        status=status,
-        summary=summary,
-        code=code,
-        evidence=evidence,
-        remedy=remedy,
-        command=command,
+        status=verdict.status,
+        summary=verdict.words,
+        code=verdict.code,
+        evidence=verdict.evidence,
+        remedy=verdict.remedy,
+        command=verdict.command,
+        facts=verdict.facts,
         duration=round(report.took, 6) if id == POD else 0.0,
         vantage=report.cluster,
     )

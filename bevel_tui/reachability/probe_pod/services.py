@@ -76,12 +76,7 @@ def _extra_tries(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int]
 
 
 def _judge_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
-    verdict = (
-        AnswerVerdict("skipped", f"not checked: {report.skipped}")
-        if report.probe_log is None
-        else _read_answers(report, endpoint, probes)
-    )
-    remedy = None
+    verdict, remedy = _read_answers(report, endpoint, probes), None
     if verdict.status == "warning":
         remedy = (
             f"Allow connections from pods in namespace {report.namespace} to the Service, or test from another pod."
@@ -99,7 +94,9 @@ def _judge_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) ->
 def _read_answers(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:
     host, port, probe_log = endpoint.host, endpoint.port, report.probe_log
     place = f"{endpoint.service.partition('.')[0]}:{port}"
-    if probe_log is None or not probe_log.names.get(host):
+    if probe_log is None:
+        return AnswerVerdict("skipped", f"not checked: {report.skipped}")
+    if not probe_log.names.get(host):
         return AnswerVerdict("failed", f"pods in {report.cluster} cannot resolve {host}", "protocol-backend")
     states = [state for (name, on, _), state in probe_log.tcp.items() if (name, on) == (host, port)]
     if "open" not in states:

@@ -12,6 +12,7 @@ import warnings
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import lru_cache
 
 #: subjects of the default certificates that gateways use without a matching route (haproxy-ingress and ingress-nginx
 #: `FakeCertificate`, traefik `DefaultCertificate`, emissary `fallback-self-signed-cert`)
@@ -90,16 +91,17 @@ def read_pem(pem: str) -> ServerCertificate | None:
         return None
 
 
-def days_left(certificate: ServerCertificate, now: datetime | None = None) -> float | None:
+def days_left(certificate: ServerCertificate) -> float | None:
     """Days until the certificate expires; negative after that."""
     if certificate.expires is None:
         return None
-    return (certificate.expires - (now or datetime.now(UTC))).total_seconds() / 86400
+    return (certificate.expires - datetime.now(UTC)).total_seconds() / 86400
 
 
-def verifying_context(pem: str, *, check_name: bool, alpn: Sequence[str] = ()) -> ssl.SSLContext:
+@lru_cache(maxsize=256)
+def verifying_context(pem: str, *, check_name: bool, alpn: tuple[str, ...] = ()) -> ssl.SSLContext:
     """A context that requires a certificate chain to `pem`. Raises ssl.SSLError or ValueError if `pem` has no
-    certificate.
+    certificate. Callers share the context, so they must not change it.
 
     The CA certificate may be an intermediate one, because an organization's CA Secret contains the direct issuer.
     OpenSSL's strict mode (default since Python 3.13) is off, because Fabric CA omits extensions that it requires.

@@ -8,7 +8,6 @@ from __future__ import annotations
 import asyncio
 import time
 from dataclasses import dataclass
-from typing import Literal
 
 from bevel_tui.protobuf import read_number
 from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcResponse
@@ -16,12 +15,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target
 
 PATH = "/grpc.health.v1.Health/Check"
 #: health.proto's ServingStatus
-_STATUS: dict[int, Literal["unknown", "serving", "not serving", "service unknown"]] = {
-    0: "unknown",
-    1: "serving",
-    2: "not serving",
-    3: "service unknown",
-}
+_STATUS = {1: "serving", 2: "not serving", 3: "service unknown"}
 #: gRPC status codes of servers without the service, or with required authentication
 _SILENT = {"12": "not implemented", "7": "not permitted", "16": "not authenticated"}
 

@@ -57,13 +57,15 @@ def quote_response(response: Response, target: Target) -> tuple[str, ...]:
 
 
 def must_be_served(response: Response, target: Target, phases: dict[str, float]) -> None:
-    """Raise ProbeError if the gateway itself answered: 404 means no route, 502 to 504 a route without a backend
-    (HAProxy and Envoy).
+    """Raise ProbeError if the request did not reach the component (HAProxy and Envoy).
 
-    Envoy adds a header to answers from a backend.
+    404 comes from a gateway without the route, or from another server. 502 to 504 mean a route without a backend. Envoy
+    adds a header to answers from a backend.
     """
     if response.status == 404 and "x-envoy-upstream-service-time" not in response.headers:
-        problem = f"the gateway has no route for {target.host} (HTTP 404)"
+        problem = f"the request for {target.host} gets HTTP 404" + (
+            f": {response.first_line}" if response.first_line else ""
+        )
         raise ProbeError("route", problem, evidence=quote_response(response, target), phases=phases)
     if response.status in (502, 503, 504) and not as_json(response):
         problem = (

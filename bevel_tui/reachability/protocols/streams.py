@@ -7,7 +7,7 @@ import contextlib
 import errno
 import ssl
 import time
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -72,24 +72,26 @@ Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 @contextlib.asynccontextmanager
 async def connected(target: Target, phases: dict[str, float]) -> AsyncIterator[Streams]:
     """Open a TCP connection, close it at the end, and set ``phases["connect"]``. Raises ProbeError."""
-    async with target.sockets or contextlib.nullcontext(), _open_connection(target, phases) as streams:
-        yield streams
+    async with target.sockets or contextlib.nullcontext():
+        try:
+            with _measure(phases, "connect"):
+                reader, writer = await target.dialer.open(target.via, target.port, timeout=target.timeout)
+        except OSError as error:
+            raise ProbeError(*_explain_no_connection(error, target), evidence=target.route, phases=phases) from error
+        try:
+            yield reader, writer
+        finally:
+            # abort instead of close, because a TLS peer that does not answer close_notify would delay the probe
+            writer.transport.abort()
 
 
-@contextlib.asynccontextmanager
-async def _open_connection(target: Target, phases: dict[str, float]) -> AsyncIterator[Streams]:
+@contextlib.contextmanager
+def _measure(phases: dict[str, float], name: str) -> Iterator[None]:
     started = time.perf_counter()
     try:
-        reader, writer = await target.dialer.open(target.via, target.port, timeout=target.timeout)
-    except (OSError, TimeoutError) as error:
-        phases["connect"] = time.perf_counter() - started
-        raise _no_connection(error, target, phases) from error
-    phases["connect"] = time.perf_counter() - started
-    try:
-        yield reader, writer
+        yield
     finally:
-        # abort instead of close, because a TLS peer that does not answer close_notify would delay the probe
-        writer.transport.abort()
+        phases[name] = time.perf_counter() - started
 
 
 @contextlib.asynccontextmanager
@@ -102,49 +104,40 @@ async def secured(
     decides about certificates that fail verification.
     """
     async with connected(target, phases) as (reader, writer):
-        started = time.perf_counter()
         try:
-            # SNI cannot contain an address (RFC 6066); an empty name tells asyncio to send none
-            await asyncio.wait_for(writer.start_tls(context, server_hostname=sni or ""), target.timeout)
+            with _measure(phases, "tls"):
+                # SNI cannot contain an address (RFC 6066); an empty name tells asyncio to send none
+                await asyncio.wait_for(writer.start_tls(context, server_hostname=sni or ""), target.timeout)
         except ssl.SSLCertVerificationError:
-            phases["tls"] = time.perf_counter() - started
             raise
         except TimeoutError as error:
-            phases["tls"] = time.perf_counter() - started
             problem = f"the TLS handshake did not complete within {target.timeout:g} s"
             raise ProbeError("timeout", problem, evidence=target.route, phases=phases) from error
         except ssl.SSLError as error:
-            phases["tls"] = time.perf_counter() - started
-            problem = (
-                f"the TLS handshake failed: {error.reason or error}".lower().replace("_", " ").replace("tls", "TLS")
-            )
-            if error.reason in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST", "UNKNOWN_PROTOCOL"):
-                problem = "the server does not use TLS"
-            kind: FailureKind = "tls"
-            if error.reason in ("TLSV1_ALERT_PROTOCOL_VERSION", "UNSUPPORTED_PROTOCOL", "NO_PROTOCOLS_AVAILABLE"):
-                kind, problem = "old-protocol", "the server does not support TLS 1.2 or newer"
             evidence = (*target.route, f"TLS: {str(error.reason or error).lower().replace('_', ' ')}")
-            raise ProbeError(kind, problem, evidence=evidence, phases=phases) from error
+            raise ProbeError(*_explain_handshake(error), evidence=evidence, phases=phases) from error
         except (OSError, EOFError) as error:
-            phases["tls"] = time.perf_counter() - started
             problem = "the connection was closed during the TLS handshake"
             raise ProbeError("closed", problem, evidence=target.route, phases=phases) from error
-        phases["tls"] = time.perf_counter() - started
         yield reader, writer
 
 
-def _no_connection(error: BaseException, target: Target, phases: dict[str, float]) -> ProbeError:
+def _explain_handshake(error: ssl.SSLError) -> tuple[FailureKind, str]:
+    if error.reason in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "HTTP_REQUEST", "UNKNOWN_PROTOCOL"):
+        return "tls", "the server does not use TLS"
+    if error.reason in ("TLSV1_ALERT_PROTOCOL_VERSION", "UNSUPPORTED_PROTOCOL", "NO_PROTOCOLS_AVAILABLE"):
+        return "old-protocol", "the server does not support TLS 1.2 or newer"
+    return "tls", f"the TLS handshake failed: {error.reason or error}".lower().replace("_", " ").replace("tls", "TLS")
+
+
+def _explain_no_connection(error: OSError, target: Target) -> tuple[FailureKind, str]:
     address = f"{target.via}:{target.port}"
-    if isinstance(error, TimeoutError) and not getattr(error, "errno", None):
-        return ProbeError(
-            "timeout", f"no response from {address} within {target.timeout:g} s", evidence=target.route, phases=phases
-        )
+    if isinstance(error, TimeoutError) and not error.errno:
+        return "timeout", f"no response from {address} within {target.timeout:g} s"
     if isinstance(error, ConnectionRefusedError):
-        return ProbeError("refused", f"{address} refuses the connection", evidence=target.route, phases=phases)
-    number = getattr(error, "errno", None)
-    problem = str(getattr(error, "strerror", None) or error)
-    kind: FailureKind = "timeout" if number == errno.ETIMEDOUT else "unreachable"
-    return ProbeError(kind, f"{address} cannot be reached: {problem}", evidence=target.route, phases=phases)
+        return "refused", f"{address} refuses the connection"
+    kind: FailureKind = "timeout" if error.errno == errno.ETIMEDOUT else "unreachable"
+    return kind, f"{address} cannot be reached: {error.strerror or error}"
 
 
 @dataclass(frozen=True, slots=True)

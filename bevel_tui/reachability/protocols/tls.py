@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import ServerCertificate
 from bevel_tui.reachability.protocols.streams import FailureKind, ProbeError, ProbeResult, Target, secured
+from bevel_tui.tasks import gather_or_stop
 
 #: OpenSSL's X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH, X509_V_ERR_CERT_HAS_EXPIRED
 _NAME_MISMATCH, _ADDRESS_MISMATCH, _EXPIRED = 62, 64, 10
@@ -52,11 +53,7 @@ async def tls(target: Target, trust: Trust | None, *, alpn: tuple[str, ...] = ()
             version = writer.get_extra_info("ssl_object").version()
     except ssl.SSLCertVerificationError as error:
         raise await wrong_certificate_error(target, error, phases) from error
-    evidence = (
-        *target.route,
-        f"{version}, ALPN {protocol or 'none'}",
-        *(certificate.evidence() if certificate else ()),
-    )
+    evidence = _list_evidence(target, f"{version}, ALPN {protocol or 'none'}", certificate)
     facts = {"certificate": certificate.fingerprint, "names": " ".join(certificate.names)} if certificate else {}
     if trust is None:
         summary = "the TLS handshake succeeded (not verified, because no CA certificate is available)"
@@ -69,6 +66,10 @@ async def tls(target: Target, trust: Trust | None, *, alpn: tuple[str, ...] = ()
         summary = f"verified, but the certificate expires in {days_left:.0f} days"
         return ProbeResult(summary, evidence, phases, warning=True, facts=facts, code="tls-expires-soon")
     return ProbeResult("the certificate was verified against the organization's CA", evidence, phases, facts=facts)
+
+
+def _list_evidence(target: Target, handshake: str, certificate: ServerCertificate | None) -> tuple[str, ...]:
+    return (*target.route, handshake, *(certificate.evidence() if certificate else ()))
 
 
 def context(trust: Trust | None, alpn: tuple[str, ...]) -> ssl.SSLContext:
@@ -91,9 +92,7 @@ def names_any_of(certificate: ServerCertificate, hosts: tuple[str, ...]) -> bool
     return any(host in names or f"*.{host.partition('.')[2]}" in names for host in (h.lower() for h in hosts))
 
 
-def _is_default_certificate(
-    served: certificates.ServerCertificate, anonymous: certificates.ServerCertificate | None, host: str
-) -> bool:
+def _is_default_certificate(served: ServerCertificate, anonymous: ServerCertificate | None, host: str) -> bool:
     """`anonymous` is the certificate for a handshake without a host name."""
     if served.known_default:
         return True
@@ -104,14 +103,10 @@ async def wrong_certificate_error(
     target: Target, error: ssl.SSLCertVerificationError, phases: dict[str, float]
 ) -> ProbeError:
     """The error for a wrong certificate, with a description of it."""
-    certificate, anonymous = await asyncio.gather(
+    certificate, anonymous = await gather_or_stop(
         _read_certificate(target, target.host), _read_certificate(target, None)
     )
-    evidence = (
-        *target.route,
-        f"verification: {error.verify_message}",
-        *(certificate.evidence() if certificate else ()),
-    )
+    evidence = _list_evidence(target, f"verification: {error.verify_message}", certificate)
     if certificate is not None and _is_default_certificate(certificate, anonymous, target.host):
         problem = f"the gateway sent its default certificate: no route matches {target.host}"
         return ProbeError("default-certificate", problem, evidence=evidence, phases=phases)

@@ -8,10 +8,9 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
-from typing import NamedTuple, Protocol
 
 from bevel_tui.reachability.check_kind import CheckOutcome
-from bevel_tui.reachability.dns_records import normalize_address
+from bevel_tui.reachability.dns_records import normalize_addresses
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import ServerCertificate
 from bevel_tui.reachability.routes.objects import RouteObjects, describe_host, host_of, read_host_pattern, secret_of
@@ -23,12 +22,6 @@ from bevel_tui.records.steps import Endpoint
 _REDEPLOY = (
     "Deploy again to create a missing object. For a changed one, `bevel-tui diagnose` shows how to undo the change."
 )
-
-
-class _RouteFault(NamedTuple):
-    code: str
-    summary: str
-    remedy: str = _REDEPLOY
 
 
 class RouteChecker:
@@ -52,36 +45,37 @@ class RouteChecker:
         if any(self.edge.of(kind) is None for kind in kinds):
             return None
         wanted = f"uses port {endpoint.port}" if endpoint.protocol == "tcp" else f"matches the host {endpoint.host}"
-        return _failed_verdict("route-missing", f"no {' or '.join(kinds)} {wanted}", (), _REDEPLOY, run)
+        return _failed_verdict("route-missing", f"no {' or '.join(kinds)} {wanted}", run)
 
     def _judge_routes(self, endpoint: Endpoint, routes: Sequence[Route], planned: Backend, run: str) -> CheckOutcome:
         served = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]
         usable = [route for route in served if _fits_protocol(endpoint, route)]
         fault = _find_route_fault(endpoint, usable) if usable else self._explain_unusable(routes, served)
         if fault is not None:
-            return _failed_verdict(fault.code, fault.summary, _route_lines(routes), fault.remedy, run)
+            return replace(fault, evidence=_route_lines(routes), command=run)
         verdict = self._check_backend(endpoint, planned, usable, run)
         if verdict.passed and endpoint.probe == "ws" and not any(route.allows_websocket for route in usable):
             summary = f"{usable[0].words} does not allow WebSocket upgrades (allow_upgrade)"
-            return _failed_verdict("route-no-upgrade", summary, _route_lines(routes), _REDEPLOY, run)
+            return _failed_verdict("route-no-upgrade", summary, run, _route_lines(routes))
         return verdict
 
     def _list_route_kinds(self, endpoint: Endpoint) -> Sequence[str]:
         kinds = GATEWAYS[self.edge.gateway].route_kinds
         return [kind for kind in kinds if kind.startswith("TCP") == (endpoint.protocol == "tcp")] or list(kinds)
 
-    def _explain_unusable(self, routes: Sequence[Route], served: Sequence[Route]) -> _RouteFault:
+    def _explain_unusable(self, routes: Sequence[Route], served: Sequence[Route]) -> CheckOutcome:
         """Either the gateway serves none of the routes, or those that it serves treat TLS wrongly."""
         if not served:
             route = routes[0]
             choice = "has the class" if route.kind == "Ingress" else "names the Gateway"
-            return _RouteFault("route-class", f"{route.words} {choice} {route.gateway} instead of {self.edge.name}")
+            return _failed_verdict("route-class", f"{route.words} {choice} {route.gateway} instead of {self.edge.name}")
         route = served[0]
-        if route.passthrough:
-            return _RouteFault(
-                "route-passthrough", f"{route.words} passes TLS through, but the component uses plain HTTP"
-            )
-        return _RouteFault("route-passthrough", f"{route.words} does not pass TLS through")
+        problem = (
+            "passes TLS through, but the component uses plain HTTP"
+            if route.passthrough
+            else "does not pass TLS through"
+        )
+        return _failed_verdict("route-passthrough", f"{route.words} {problem}")
 
     def _check_backend(self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: str) -> CheckOutcome:
         for route in routes:
@@ -90,7 +84,7 @@ class RouteChecker:
                 return CheckOutcome("ok", f"{route.words} points to {planned}", _route_lines(routes), facts=facts)
         first = routes[0]
         summary = f"{first.words} points to {first.backend or 'nothing'}, but the plan specifies {planned}"
-        return _failed_verdict("route-elsewhere", summary, _route_lines(routes), _REDEPLOY, run)
+        return _failed_verdict("route-elsewhere", summary, run, _route_lines(routes))
 
     def _is_planned_backend(self, route: Backend, planned: Backend) -> bool:
         if (route.namespace, route.service) != (planned.namespace, planned.service):
@@ -112,20 +106,18 @@ class RouteChecker:
         service = self.edge.find_service(planned.namespace, planned.service)
         run = f"{self._kubectl} -n {planned.namespace} describe service {planned.service}"
         if service is None:
-            return _failed_verdict("route-no-service", f"Service {service_name} does not exist", (), _REDEPLOY, run)
+            return _failed_verdict("route-no-service", f"Service {service_name} does not exist", run)
         ports = {port.get("port"): port.get("name") for port in service.ports}
         if planned.port not in ports:
             had = ", ".join(str(port) for port in ports) or "none"
             summary = f"Service {service_name} has no port {planned.port}"
-            return _failed_verdict("route-no-port", summary, (f"its ports: {had}",), _REDEPLOY, run)
+            return _failed_verdict("route-no-port", summary, run, (f"its ports: {had}",))
         ready, waiting = self._pods_behind(planned, ports[planned.port])
         if not ready:
             summary = f"no pod behind Service {service_name} is ready"
-            facts = (
-                (f"not ready: {', '.join(waiting)}",) if waiting else ("none of the Service's pods has an address yet",)
-            )
+            fact = f"not ready: {', '.join(waiting)}" if waiting else "none of the Service's pods has an address yet"
             remedy = f"Find out why the Service's pods are not ready: {self._kubectl} -n {planned.namespace} get pods."
-            return _failed_verdict("route-nobody-ready", summary, facts, remedy, run)
+            return _failed_verdict("route-nobody-ready", summary, run, (fact,), remedy)
         return CheckOutcome("ok", f"{len(ready)} ready behind Service {service_name}", (f"ready: {', '.join(ready)}",))
 
     def _pods_behind(self, planned: Backend, port: str | None) -> tuple[list[str], list[str]]:
@@ -147,7 +139,7 @@ class RouteChecker:
 
     # ------------------------------------------------------------ the gateway's own certificate
 
-    def certificate(self, endpoint: Endpoint, now: datetime | None = None) -> CheckOutcome | None:
+    def certificate(self, endpoint: Endpoint) -> CheckOutcome | None:
         """Whether the gateway has a certificate for the host. None: it needs none (passthrough, plain), or this is
         unknown."""
         host = self._find_host(endpoint)
@@ -156,11 +148,11 @@ class RouteChecker:
         secret_key = secret_of(host)
         if secret_key is None and read_host_pattern(host) == "*":
             summary = f"{endpoint.host} has no Host resource: the gateway presents its own certificate through the catch-all {describe_host(host)}"
-            return _failed_verdict("route-no-host", summary, (), _REDEPLOY, f"{self._kubectl} get host -A")
+            return _failed_verdict("route-no-host", summary, f"{self._kubectl} get host -A")
         if secret_key is None:
             summary = f"{describe_host(host)} has no certificate (tlsSecret)"
             run = f"{self._kubectl} -n {host.namespace} get {host.kind.lower()} {host.name} -o yaml"
-            return _failed_verdict("route-no-secret", summary, (), _REDEPLOY, run)
+            return _failed_verdict("route-no-secret", summary, run)
         if secret_key not in self.edge.certificates:
             return None
         pem = self.edge.certificates[secret_key]
@@ -168,8 +160,8 @@ class RouteChecker:
         run = f"{self._kubectl} -n {secret_key[0]} get secret {secret_key[1]} -o yaml"
         if pem is None:
             summary = f"{describe_host(host)} refers to Secret {secret}, which contains no certificate (tls.crt)"
-            return _failed_verdict("route-no-secret", summary, (), _REDEPLOY, run)
-        return _judge_certificate(endpoint, pem, secret, now or datetime.now(UTC), run)
+            return _failed_verdict("route-no-secret", summary, run)
+        return _judge_certificate(endpoint, pem, secret, run)
 
     def served(self, endpoint: Endpoint, fingerprint: str) -> CheckOutcome | None:
         """Whether the gateway uses the certificate in its Secret. None: unknown."""
@@ -182,7 +174,7 @@ class RouteChecker:
         summary = f"the certificate that the gateway serves for {endpoint.host} differs from the one in its Secret"
         facts = (f"served SHA-256: {fingerprint}", *certificate.evidence())
         remedy = "The gateway has not loaded the certificate. Check the gateway's log, or restart its pods."
-        return _failed_verdict("route-stale-certificate", summary, facts, remedy, f"{self._kubectl} get host -A")
+        return _failed_verdict("route-stale-certificate", summary, f"{self._kubectl} get host -A", facts, remedy)
 
     def _stored_certificate(self, endpoint: Endpoint) -> ServerCertificate | None:
         host = self._find_host(endpoint)
@@ -207,9 +199,9 @@ class RouteChecker:
                 addresses_by_route[route.words] = stated
         if not addresses_by_route:
             return None
-        right = {normalize_address(address) for address in addresses}
+        right = normalize_addresses(addresses)
         for route_name, stated_addresses in addresses_by_route.items():
-            if not {normalize_address(address) for address in stated_addresses} <= right:
+            if not normalize_addresses(stated_addresses) <= right:
                 sentence = f"{route_name} has the address {' '.join(stated_addresses)}, but the gateway has {' '.join(addresses)}"
                 remedy = "Configure the gateway to publish its own Service (--publish-service), or clear the outdated status."
                 run = f"{self._kubectl} get ingress -A"
@@ -227,36 +219,33 @@ def _fits_protocol(endpoint: Endpoint, route: Route) -> bool:
     return endpoint.protocol == "tcp" or route.passthrough == (endpoint.protocol == "tls")
 
 
-def _find_route_fault(endpoint: Endpoint, routes: Sequence[Route]) -> _RouteFault | None:
+def _find_route_fault(endpoint: Endpoint, routes: Sequence[Route]) -> CheckOutcome | None:
     """The reason why the gateway cannot apply routes that fit the endpoint."""
     if endpoint.protocol == "tcp" and len({route.backend for route in routes}) > 1:
         users = " and by ".join(route.words for route in routes)
         remedy = "Set a different port for one of the nodes (p2p port in the preset), or remove the outdated route."
-        return _RouteFault("route-twice", f"port {endpoint.port} is used by {users}", remedy)
+        return _failed_verdict("route-twice", f"port {endpoint.port} is used by {users}", remedy=remedy)
     refusals = [describe_refusal(route.object) for route in routes if route.kind in GATEWAY_API_ROUTES]
     if refusals and all(refusals):
-        return _RouteFault(
-            "route-refused", f"{routes[0].words} is not accepted: {refusals[0]}", advise_listener(routes[0])
-        )
+        summary = f"{routes[0].words} is not accepted: {refusals[0]}"
+        return _failed_verdict("route-refused", summary, remedy=advise_listener(routes[0]))
     return None
 
 
-def _judge_certificate(endpoint: Endpoint, pem: str, secret: str, now: datetime, run: str) -> CheckOutcome:
+def _judge_certificate(endpoint: Endpoint, pem: str, secret: str, run: str) -> CheckOutcome:
     certificate = certificates.read_pem(pem)
     if certificate is None:
-        return _failed_verdict(
-            "route-no-secret", f"tls.crt in Secret {secret} is not a certificate", (), _REDEPLOY, run
-        )
+        return _failed_verdict("route-no-secret", f"tls.crt in Secret {secret} is not a certificate", run)
     allowed = (endpoint.host, *endpoint.certificate_names)
     if not any(covers_host(name, allowed_name) for name in certificate.names for allowed_name in allowed):
         summary = f"the certificate in Secret {secret} is not valid for {endpoint.host}: it was issued for {', '.join(certificate.names) or 'nobody'}"
-        return _failed_verdict("route-wrong-name", summary, certificate.evidence(), _REDEPLOY, run)
-    if certificate.expires is not None and certificate.expires < now:
+        return _failed_verdict("route-wrong-name", summary, run, certificate.evidence())
+    if certificate.expires is not None and certificate.expires < datetime.now(UTC):
         summary = f"the certificate in Secret {secret} expired on {certificate.expires:%Y-%m-%d}"
         remedy = (
             "To renew the certificate, delete the Secret and deploy again, or store a new certificate in the Secret."
         )
-        return _failed_verdict("route-expired", summary, certificate.evidence(), remedy, run)
+        return _failed_verdict("route-expired", summary, run, certificate.evidence(), remedy)
     return CheckOutcome("ok", f"Secret {secret} contains the certificate for {endpoint.host}", certificate.evidence())
 
 
@@ -269,7 +258,9 @@ def _route_lines(routes: Sequence[Route]) -> tuple[str, ...]:
     return tuple(f"{r.words} -> {r.backend}{', TLS passed through' if r.passthrough else ''}" for r in routes)
 
 
-def _failed_verdict(code: str, summary: str, evidence: tuple[str, ...], remedy: str, command: str) -> CheckOutcome:
+def _failed_verdict(
+    code: str, summary: str, command: str | None = None, evidence: tuple[str, ...] = (), remedy: str = _REDEPLOY
+) -> CheckOutcome:
     return CheckOutcome("failed", summary, evidence, remedy, code=code, command=command)
 
 
@@ -279,12 +270,9 @@ ReadEdge = Callable[[], Awaitable[RouteObjects | None]]
 UNKNOWN = CheckOutcome("ok", "")
 
 
-class SharedCheck(Protocol):
-    """Runs a check once for all callers."""
-
-    async def __call__(
-        self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]], /
-    ) -> CheckOutcome: ...
+#: runs a check (its id, its target and one attempt) once for all callers
+SharedCheck = Callable[[str, str, Callable[[], Awaitable[CheckOutcome]]], Awaitable[CheckOutcome]]
+_RouteQuestion = Callable[[RouteChecker], CheckOutcome | None]
 
 
 @dataclass(frozen=True, slots=True)
@@ -320,20 +308,16 @@ class ObjectChecks:
 
     async def _certificate(self, endpoint: Endpoint) -> CheckOutcome:
         """Report the certificate only if it is wrong. `served` checks later whether the gateway uses it."""
-        edge = await self.read() if self.read is not None else None
-        verdict = None if edge is None else RouteChecker(edge, self.kubectl).certificate(endpoint)
-        if verdict is None or verdict.passed:
+        if (await self._judge(lambda judge: judge.certificate(endpoint))).passed:
             return UNKNOWN
         return await self._check("route-certificate", endpoint.host, lambda judge: judge.certificate(endpoint))
 
-    async def _check(
-        self, check: str, target: str, question: Callable[[RouteChecker], CheckOutcome | None]
-    ) -> CheckOutcome:
-        async def attempt() -> CheckOutcome:
-            edge = await self.read() if self.read is not None else None
-            return (None if edge is None else question(RouteChecker(edge, self.kubectl))) or UNKNOWN
+    async def _check(self, check: str, target: str, question: _RouteQuestion) -> CheckOutcome:
+        return await self.ask(check, target, lambda: self._judge(question))
 
-        return await self.ask(check, target, attempt)
+    async def _judge(self, question: _RouteQuestion) -> CheckOutcome:
+        edge = await self.read() if self.read is not None else None
+        return (None if edge is None else question(RouteChecker(edge, self.kubectl))) or UNKNOWN
 
 
 async def report_as_consequence(asking: Awaitable[CheckOutcome], cause: CheckOutcome | None) -> CheckOutcome:
