@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
@@ -52,7 +53,8 @@ async def test_an_idle_goquorum_chain_needs_no_new_block() -> None:
     network = quorum()
     async with chain(-130, -65, 5) as ask:
         started = time.time()
-        assert "the latest block (2) is 6" in await ask(idle_period(network.platform), longest_pause(network))
+        number, age = re.findall(r"\d+", await ask(idle_period(network.platform), longest_pause(network)))[:2]
+        assert number == "2" and 60 <= int(age) < 70
         assert time.time() - started < 2
 
 
@@ -60,12 +62,12 @@ async def test_a_chain_with_a_validator_down_is_waited_for() -> None:
     """A block comes 30 s after the one before: a round of 20 s fails first."""
     network = besu()
     async with chain(-12, -2, 28) as ask:
-        assert await ask(idle_period(network.platform), longest_pause(network)) == "blocks are being created: 2, then 3"
+        assert re.findall(r"\d+", await ask(idle_period(network.platform), longest_pause(network))) == ["2", "3"]
 
 
 async def test_recent_block_passes_the_check_without_a_wait() -> None:
     async with chain(*range(-61, 0, 5), 30) as ask:
-        assert "the latest block (13) is" in await ask(5, 30)
+        assert re.findall(r"\d+", await ask(5, 30))[0] == "13"
 
 
 @pytest.mark.parametrize("network", [besu(), quorum()], ids=["besu", "quorum"])

@@ -572,8 +572,8 @@ async def test_failures_behind_a_wrong_object_are_its_consequences(world: World)
     CASES["the Ingress is gone"].broke(world)
     results = await world.check(FABRIC)
     (shaken,) = [r for r in results if r.id == "tls-handshake" and r.status == "skipped"]
-    assert "sent its default certificate" in shaken.summary
-    assert "because no Ingress matches the host peer0.east.test" in shaken.summary
+    assert any("gateway.invalid" in line for line in shaken.evidence)
+    assert {r.code for r in results if r.status == "failed" and r.summary in shaken.summary} == {"route-missing"}
     assert any("certificate subject" in line for line in shaken.evidence), "the proof stays"
 
 

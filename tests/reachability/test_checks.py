@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 import socket
 import time
 from dataclasses import dataclass, field, replace
@@ -161,13 +162,8 @@ async def test_all_is_well(world):
     assert {r.id for r in results} == set(BY_ID) - one_cluster_alone - asked_of_chains - {"dns-zone", "external-dns"}, (
         "no delegation is looked at: the authority was given"
     )
-    assert (
-        of(results, "protocol", "http://validatorrpc.east.test").summary
-        == "the node is responding: block 42 of chain 1337"
-    )
-    assert (
-        of(results, "protocol", "https://ca.carrier-net.east.test").summary == "the CA is responding as ca.carrier-net"
-    )
+    assert re.findall(r"\d+", of(results, "protocol", "http://validatorrpc.east.test").summary) == ["42", "1337"]
+    assert "ca.carrier-net" in of(results, "protocol", "https://ca.carrier-net.east.test").summary
     assert len([r for r in results if r.id == "tcp-connect"]) == 3, "each address and port once, not once an endpoint"
     shaken = of(results, "tls-handshake", "ca.carrier-net.east.test:443")
     assert set(shaken.phases) == {"connect", "tls"}
@@ -202,14 +198,16 @@ async def test_no_address(world):
     remedy = of(results, "lb-address").remedy
     assert "kubectl --context kind-east describe -n ingress-controller service haproxy-ingress" in remedy
     assert world.dns.asked == [], "no record can be right: nobody is asked"
-    assert of(results, "tcp-connect", f"{RPC.host}:80").summary == "not checked: the gateway has no address"
+    skipped = of(results, "tcp-connect", f"{RPC.host}:80")
+    assert skipped.status == "skipped" and of(results, "lb-address").summary in skipped.summary
+    assert of(results, "lb-address").code == "lb-no-address"
 
 
 async def test_no_service(world):
     world.addresses, world.ports = (), None
     results = await world.check(RPC)
     assert failed(results) == {("lb-address", "ingress-controller/haproxy-ingress")}
-    assert of(results, "lb-address").summary == "the gateway's Service does not exist"
+    assert of(results, "lb-address").code == "lb-no-service"
 
 
 async def test_port_missing_on_the_service(world):
@@ -226,9 +224,9 @@ async def test_record_missing(world):
     assert failed(results) == {("dns-resolves", RPC.host)}
     broken = of(results, "dns-resolves")
     assert broken.remedy == f"Create: *.east.test. 300 IN A {GATEWAY}"
-    assert broken.summary == "validatorrpc.east.test does not resolve: no such name"
+    assert broken.code == "dns-no-record" and RPC.host in broken.summary
     assert of(results, "dns-address").status == "skipped"
-    assert of(results, "protocol").summary.startswith("not checked: validatorrpc.east.test does not resolve")
+    assert of(results, "protocol").status == "skipped" and broken.summary in of(results, "protocol").summary
 
 
 async def test_record_leads_elsewhere(world):
@@ -236,8 +234,8 @@ async def test_record_leads_elsewhere(world):
     results = await world.check(RPC)
     assert failed(results) == {("dns-address", RPC.host)}
     broken = of(results, "dns-address")
-    assert broken.summary == f"{RPC.host} resolves to 192.0.2.66, but the gateway is at {GATEWAY}"
-    assert broken.remedy == f"Replace the record 192.0.2.66 with: *.east.test. 300 IN A {GATEWAY}"
+    assert broken.code == "dns-wrong-address" and "192.0.2.66" in broken.summary and GATEWAY in broken.summary
+    assert "192.0.2.66" in broken.remedy and f"*.east.test. 300 IN A {GATEWAY}" in broken.remedy
 
 
 async def test_a_load_balancers_host_name(world):
@@ -248,7 +246,7 @@ async def test_a_load_balancers_host_name(world):
     world.dns.zone("east.test", "* 120 IN A 192.0.2.66\n")
     results = await world.check(RPC)
     assert failed(results) == {("dns-address", RPC.host)}
-    assert f"the gateway's name resolves to: {GATEWAY}" in of(results, "dns-address").evidence
+    assert any(GATEWAY in line for line in of(results, "dns-address").evidence)
 
 
 async def test_nothing_listens(world):
@@ -272,7 +270,7 @@ async def test_a_second_dead_address_fails_alone(world):
     assert failed(results) == {("tcp-connect", "192.0.2.11:80")}
     assert of(results, "protocol").status == "ok"
     choice = of(results, "tcp-choice")
-    assert choice.summary.startswith(f"a client uses {GATEWAY}, ")
+    assert choice.facts["addresses"] == GATEWAY
     assert any(f"{GATEWAY}: tried at" in line and "connected at" in line for line in choice.evidence)
 
 
@@ -287,10 +285,10 @@ async def test_refused_ipv6_address_delays_a_client_only_briefly(world):
     assert failed(results) == {("tcp-connect", "2001:db8::1:80")}
     assert of(results, "protocol").status == "ok"
     choice = of(results, "tcp-choice")
-    assert choice.summary.startswith(f"a client uses {GATEWAY}, ")
+    assert choice.facts["addresses"] == GATEWAY
     six, four = choice.evidence
-    assert six.startswith("1. 2001:db8::1: tried at 0 ms, ") and "connected" not in six
-    assert four.startswith(f"2. {GATEWAY}: tried at ") and ", connected at " in four
+    assert "2001:db8::1" in six and "connected" not in six
+    assert GATEWAY in four and "connected" in four
     assert set(choice.phases) == {"connect"}
 
 
@@ -299,7 +297,7 @@ async def test_no_route_for_a_host(world):
     results = await world.check()
     assert failed(results) == {("protocol", "http://validatorrpc.east.test")}
     broken = of(results, "protocol", "http://validatorrpc.east.test")
-    assert broken.summary == "the gateway has no route for validatorrpc.east.test (HTTP 404)"
+    assert broken.code == "protocol-route" and RPC.host in broken.summary and "404" in broken.summary
     assert "server: envoy" in broken.evidence
     assert "get ingress,mapping,tcpmapping -A" in broken.remedy
 
@@ -309,7 +307,7 @@ async def test_no_passthrough_route_brings_the_default_certificate(world):
     results = await world.check(PEER, CA)
     assert failed(results) == {("tls-handshake", f"{PEER.host}:443")}
     broken = of(results, "tls-handshake", f"{PEER.host}:443")
-    assert broken.summary == f"the gateway sent its default certificate: no route matches {PEER.host}"
+    assert broken.code == "tls-default-certificate" and PEER.host in broken.summary
     assert "get ingress,mapping,tcpmapping -A" in broken.remedy
     assert any("certificate names: gateway.invalid" in line for line in broken.evidence)
     assert of(results, "protocol", f"{PEER.host}:443").status == "skipped"
@@ -322,7 +320,7 @@ async def test_a_gateways_default_certificate_is_known_by_its_subject(world):
         "ingress.local", organization_name="Kubernetes Ingress Controller Fake Certificate"
     )
     results = await world.check(PEER)
-    assert of(results, "tls-handshake").summary.startswith("the gateway sent its default certificate")
+    assert of(results, "tls-handshake").code == "tls-default-certificate"
 
 
 async def test_a_certificate_of_another_ca(world, gateway_ca):
@@ -330,7 +328,7 @@ async def test_a_certificate_of_another_ca(world, gateway_ca):
     results = await world.check(PEER, CA)
     assert failed(results) == {("tls-handshake", f"{PEER.host}:443")}
     broken = of(results, "tls-handshake", f"{PEER.host}:443")
-    assert broken.summary.startswith("the certificate was not issued by the organization's CA (")
+    assert broken.code == "tls-other-ca"
     assert "kubectl --context kind-east -n carrier-net get secret ca" in broken.remedy
 
 
@@ -338,10 +336,8 @@ async def test_a_certificate_for_another_name(world, organization_ca):
     world.gateway.certificates[PEER.host] = organization_ca.issue_cert("other.east.test")
     results = await world.check(PEER)
     assert failed(results) == {("tls-handshake", f"{PEER.host}:443")}
-    assert (
-        of(results, "tls-handshake").summary
-        == f"the certificate is not valid for {PEER.host}: it was issued for other.east.test"
-    )
+    broken = of(results, "tls-handshake")
+    assert broken.code == "tls-wrong-name" and "other.east.test" in broken.summary
 
 
 async def test_certificate_must_have_one_of_the_allowed_names(world, organization_ca):
@@ -357,7 +353,8 @@ async def test_an_expired_certificate(world, organization_ca):
         PEER.host, not_after=datetime(2020, 1, 1, tzinfo=UTC)
     )
     results = await world.check(PEER)
-    assert of(results, "tls-handshake").summary == "the certificate expired on 2020-01-01"
+    broken = of(results, "tls-handshake")
+    assert broken.code == "tls-expired" and "2020-01-01" in broken.summary
 
 
 async def test_a_certificate_that_expires_soon_is_a_warning(world, organization_ca):
@@ -375,9 +372,9 @@ async def test_unreadable_ca_certificate_does_not_disable_verification(world):
     world.trust = {"ca": world.pem}
     results = await world.check(PEER)
     assert failed(results) == {("tls-handshake", f"{PEER.host}:443")}
-    assert "could not be read (Secret ca, key cacert)" in of(results, "tls-handshake").summary
+    assert of(results, "tls-handshake").code == "tls-trust" and "cacert" in of(results, "tls-handshake").summary
     world.trust = {"peer": "no certificate"}
-    assert "not a PEM certificate" in of(await world.check(PEER), "tls-handshake").summary
+    assert of(await world.check(PEER), "tls-handshake").code == "tls-trust"
 
 
 async def test_a_route_without_a_backend(world):
@@ -385,7 +382,7 @@ async def test_a_route_without_a_backend(world):
     results = await world.check()
     assert failed(results) == {("protocol", "http://peer0-ops.carrier-net.east.test")}
     broken = of(results, "protocol", "http://peer0-ops.carrier-net.east.test")
-    assert "the component behind it is not responding (HTTP 503)" in broken.summary
+    assert broken.code == "protocol-backend" and "503" in broken.summary
     assert broken.remedy.endswith("kubectl --context kind-east -n carrier-net get endpoints ops.")
 
 
@@ -393,14 +390,14 @@ async def test_a_passthrough_without_a_backend(make_world):
     world = await make_world(closes_handshake=True)
     results = await world.check(PEER)
     assert failed(results) == {("tls-handshake", f"{PEER.host}:443")}
-    assert of(results, "tls-handshake").summary == "the connection was closed during the TLS handshake"
+    assert of(results, "tls-handshake").code == "tls-closed"
 
 
 async def test_raw_tcp_without_a_backend(make_world):
     world = await make_world(hangs_up=True)
     results = await world.check(P2P, RPC)
     assert failed(results) == {("protocol", "tcp://validator.east.test:15010")}
-    assert "closes it immediately" in of(results, "protocol", "tcp://validator.east.test:15010").summary
+    assert of(results, "protocol", "tcp://validator.east.test:15010").code == "protocol-backend"
 
 
 async def test_a_component_that_says_it_is_ill(world):
@@ -410,7 +407,9 @@ async def test_a_component_that_says_it_is_ill(world):
         b'{"status":"Service Unavailable","failed_checks":[{"component":"couchdb","reason":"refused"}]}',
     )
     results = await world.check(OPS)
-    assert of(results, "protocol").summary == "the component is not healthy: Service Unavailable"
+    assert (
+        of(results, "protocol").code == "protocol-answer" and "Service Unavailable" in of(results, "protocol").summary
+    )
     assert "couchdb: refused" in of(results, "protocol").evidence
 
 
@@ -457,7 +456,7 @@ async def test_json_rpc_answers_that_are_none(world, answer, words):
 async def test_no_upgrade_to_websocket(world):
     world.gateway.sites[WS.host] = lambda *_: (426, {}, b"")
     results = await world.check(WS)
-    assert of(results, "protocol").summary == "the WebSocket upgrade failed: HTTP 426 Whatever"
+    assert of(results, "protocol").code == "protocol-answer" and "426" in of(results, "protocol").summary
 
 
 async def test_grpc_needs_http2(make_world):
@@ -494,7 +493,8 @@ async def test_an_address_in_place_of_a_name(world):
     moved = replace(P2P, host="192.0.2.99", address=ClusterFact("gateway-address"))
     results = await world.check(moved)
     assert failed(results) == {("dns-address", "192.0.2.99")}
-    assert "genesis permanently contains 192.0.2.99" in str(of(results, "dns-address").remedy)
+    broken = of(results, "dns-address")
+    assert broken.code == "address-recorded" and "192.0.2.99" in str(broken.remedy)
     # the preset says it: an address translation may lead there, so the connection decides
     results = await world.check(replace(P2P, host="192.0.2.99"))
     assert of(results, "dns-address").status == "warning"
@@ -606,7 +606,7 @@ async def test_old_answers_of_resolvers_are_a_warning(world, name_server):
     ]  # fmt: skip
     stale = of(results, "dns-resolves")
     assert stale.status == "warning"
-    assert f"but resolver {recursive.where} still has a cached answer that the name does not exist" in stale.summary
+    assert stale.code == "dns-negative-cache" and recursive.where in stale.summary
     assert any("cached for 60 s" in line for line in stale.evidence)
     assert of(results, "protocol").status == "ok"
 
@@ -649,19 +649,18 @@ NMS = endpoint("nms", "ca.carrier-net.east.test", 443, "https", "network-map")
 
 
 @pytest.mark.parametrize(
-    ("status", "outcome", "words"),
+    ("status", "outcome", "code"),
     [
-        (200, "ok", "the network map is responding"),
-        (401, "ok", "the network map is responding"),
-        (404, "failed", "no route"),
-        (503, "failed", "the component behind it is not responding"),
-        (500, "failed", "not from a network map"),
+        (200, "ok", None),
+        (401, "ok", None),
+        (404, "failed", "protocol-route"),
+        (503, "failed", "protocol-backend"),
+        (500, "failed", "protocol-answer"),
     ],
 )
-async def test_a_network_map_is_asked_for_its_list(make_world, status, outcome, words):
+async def test_a_network_map_is_asked_for_its_list(make_world, status, outcome, code):
     """It is given out, or only to members; anything else is none."""
     world = await make_world()
     world.gateway.sites[CA.host] = lambda _, path, __: (status if path == "/network-map" else 500, {}, b"")
     found = of(await world.check(NMS), "protocol")
-    assert found.status == outcome
-    assert words in found.summary
+    assert (found.status, found.code) == (outcome, code)

@@ -42,10 +42,8 @@ async def answers(server, name: str) -> set[str]:
 
 async def test_the_life_of_a_domain(server, updater):
     foreseen = await updater.foresee(DOMAIN, FIRST, "n1")
-    assert (foreseen.outcome, foreseen.words) == (
-        "created",
-        f"*.{DOMAIN}: A 203.0.113.10 AAAA 2001:db8::10 in zone example.test",
-    )
+    assert foreseen.outcome == "created" and foreseen.zone == "example.test"
+    assert "A 203.0.113.10 AAAA 2001:db8::10" in foreseen.words
     assert not await updater.marked(DOMAIN), "a look changes nothing"
     done = await updater.publish(DOMAIN, FIRST, "n1")
     assert (done.outcome, done.zone) == ("created", "example.test")

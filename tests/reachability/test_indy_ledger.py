@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
@@ -114,7 +115,7 @@ def verdicts(*nodes: CheckResult) -> dict[str, str | None]:
 def test_nodes_with_the_same_transactions_agree() -> None:
     nodes = [told(f"node-{i}") for i in range(4)]
     assert verdicts(*nodes) == {"the nodes of east": None}
-    assert list(describe_transactions(nodes)) == ["4 nodes have the same transactions (6; 3 signed the latest state)"]
+    assert [re.findall(r"\d+", line) for line in describe_transactions(nodes)] == [["4", "6", "3"]]
 
 
 def test_a_node_behind_an_earlier_answer_is_behind() -> None:

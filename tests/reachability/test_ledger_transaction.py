@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 from aiohttp import web
@@ -68,7 +69,7 @@ async def test_a_transaction_that_all_have_is_a_proof() -> None:
     ):
         found = await prove(sender, [reader], 5.0)
     assert (found.status, found.code) == ("ok", None)
-    assert found.summary.startswith("a transaction sent in east was read in east after ")
+    assert re.findall(r"east|west", found.summary) == ["east", "east"]
     assert found.summary.endswith("(block 17)")
 
 

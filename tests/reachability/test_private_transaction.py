@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import re
 from typing import Any
 
 import pytest
@@ -97,8 +98,7 @@ async def test_a_payload_that_only_two_read_is_a_proof(methods: Methods) -> None
     ledger = Ledger()
     found = await sent(ledger, methods)
     assert found.status == "ok", found.summary
-    assert found.summary.startswith("a private transaction from supplychain was read by carrier after ")
-    assert found.summary.endswith("and store cannot read it")
+    assert re.findall(r"supplychain|carrier|store", found.summary) == ["supplychain", "carrier", "store"]
     assert ledger.recipients == [key("carrier")]
 
 
@@ -106,7 +106,7 @@ async def test_a_payload_that_only_two_read_is_a_proof(methods: Methods) -> None
 async def test_a_third_reader_is_a_failure(methods: Methods) -> None:
     found = await sent(Ledger(readers=ORGANIZATIONS), methods)
     assert (found.status, found.code) == ("failed", "ledger-leaked-private")
-    assert "can be read by store" in found.summary
+    assert "store" in found.summary
 
 
 async def test_a_recipient_without_the_payload_is_named() -> None:

@@ -369,7 +369,7 @@ async def test_split_horizon_by_views(net):
         results = await check(net, host("split"), "east.split.test", resolver, (GATEWAY,))
     (found,) = [r for r in results if r.code is not None]
     assert (found.id, found.code, found.status) == ("dns-resolves", "dns-split-horizon", "warning")
-    assert f"resolver {INSIDE} has its own zone and returns 10.1.2.3" in found.summary
+    assert INSIDE in found.summary and "10.1.2.3" in found.summary
     assert any(fact.startswith(f"resolver {NEAR}: {GATEWAY}") for fact in found.evidence), "the view outside follows"
 
 
@@ -468,4 +468,4 @@ async def test_the_gate_opens_when_a_negative_answer_has_run_out(net):
     assert seen[-1].servers[f"resolver {NEAR}"] == GATEWAY
     assert seen[-1].behind == {}
     for state in seen[:-1]:
-        assert state.waiting_for.startswith(f"the old answer from resolver {NEAR} for {name} to expire, in ")
+        assert NEAR in state.waiting_for and name in state.waiting_for

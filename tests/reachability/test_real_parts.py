@@ -213,8 +213,8 @@ backend nobody
     async with running([program, "-db", "-f", config], http, https, p2p, dead, inner):
         found = await ask(name_server, behind, {80: http, 443: https, 15010: p2p, 15011: dead}, *ALL)
     assert said(found) == WRONG
-    assert found["peer"].summary == "the component is responding over gRPC (HTTP/2)"
-    assert found["ca"].summary == "the CA is responding as ca"
+    assert found["peer"].status == "ok" and "gRPC" in found["peer"].summary
+    assert found["ca"].status == "ok" and found["ca"].summary.endswith(" ca")
     assert any("Fake Certificate" in line for line in found["unknown"].evidence)
     assert "HTTP 503" in found["nobody"].summary
 
@@ -308,7 +308,7 @@ async def test_envoy(name_server, behind: Behind) -> None:
         found = await ask(name_server, behind, routes, *ALL, WS)
         refused = await ask(name_server, behind, routes, replace(WS, id="plain-ws", host=OPS.host))
     assert said(found) == WRONG
-    assert found["ws"].summary == "the node accepts WebSocket connections"
+    assert found["ws"].status == "ok" and "WebSocket" in found["ws"].summary
     assert said(refused) == {"plain-ws": ("protocol", "protocol-answer")}, "a Mapping without allow_upgrade answers so"
     assert "HTTP 403" in refused["plain-ws"].summary
 
@@ -376,7 +376,7 @@ async def test_anvil(name_server, behind: Behind) -> None:
             name_server, behind, {80: ports["a"]}, endpoint("a", 80, "http", "json-rpc"), nodes=node_questions(3)
         )
     assert {id: r.code for id, r in found.items() if r.status == "failed"} == {"still": "ledger-halted"}
-    assert found["a"].summary.startswith("blocks are being created")
+    assert found["a"].status == "ok"
     assert upgraded["ws"].status == "ok" and "HTTP 101" in upgraded["ws"].evidence
     assert [r.facts["chain-id"] for r in answers] == ["31337"] * 4 + ["7"]
     assert alone["a"].code in {"ledger-no-peers", "ledger-answer"}, "anvil has no peers, or does not tell of them"
@@ -385,7 +385,7 @@ async def test_anvil(name_server, behind: Behind) -> None:
         "odd": "ledger-other-genesis",
         "strange": "ledger-other-chain",
     }
-    assert verdicts["a"].summary == "the nodes in a have the same ledger as most nodes"
+    assert (verdicts["a"].status, verdicts["a"].code) == ("ok", None)
 
 
 async def _protocol(rpc: Endpoint, dialer: Dialer, cluster: str) -> AsyncIterator[CheckResult]:

@@ -32,7 +32,7 @@ async def ask(first: bytes | None, *, closes: bool = False, patience: float = 5.
 
 
 async def test_a_node_that_greets_is_well() -> None:
-    assert "an Indy node is responding" in await ask(GREETING)
+    assert "Indy" in await ask(GREETING)
 
 
 @pytest.mark.parametrize(

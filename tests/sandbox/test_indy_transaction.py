@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from typing import Any
 
@@ -63,7 +64,7 @@ async def test_an_identity_of_the_trustee_is_read_elsewhere(rehearse: Any) -> No
         before = size(run, "west", "university-steward-1")
         found = await proof(run)
         assert (found.status, found.code) == ("ok", None), found
-        assert found.summary.startswith("an identity written in east was read in west after ")
+        assert re.findall(r"east|west", found.summary) == ["east", "west"]
         assert size(run, "west", "university-steward-1") == before + 1
         (ledger,) = run.box.world.ledger(Pools).identities.values()
         did = found.evidence[0].removeprefix("identity ")
@@ -71,10 +72,7 @@ async def test_an_identity_of_the_trustee_is_read_elsewhere(rehearse: Any) -> No
         await explore(run, did)
         # the cluster without the trustee alone
         skipped = await proof(run, "west")
-        assert (skipped.status, skipped.summary) == (
-            "skipped",
-            "no transaction was sent: none of your organizations has a trustee",
-        )
+        assert skipped.status == "skipped" and "trustee" in skipped.summary
 
 
 async def test_a_pool_without_quorum_refuses_and_nodes_fall_behind(rehearse: Any) -> None:

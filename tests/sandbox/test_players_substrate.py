@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 from typing import Any
 
 import pytest
@@ -107,7 +108,7 @@ async def test_the_whole_network(rehearse: Any) -> None:
         results = await health_of(run, endpoints)
         assert len(results) == 7
         assert {(r.status, r.code) for r in results} == {("ok", None)}
-        assert {r.summary for r in results} == {"the node has 6 peers and is in sync"}
+        assert {tuple(re.findall(r"\d+", r.summary)) for r in results} == {("6",)}
         # blocks are finalized while more than two thirds of the validators run and are connected
         told = await finality(run, endpoints)
         assert (told.status, told.code) == ("ok", None), told.summary

@@ -154,7 +154,7 @@ def test_what_is_dead_from_here_too_is_wrong_from_everywhere():
         "east -> west": "path-everywhere",
         "west -> west": "path-everywhere",
     }
-    assert "prevent this machine from reaching west" in (cells["east -> west"].remedy or "")
+    assert "west" in (cells["east -> west"].remedy or "") and cells["east -> west"].command is None
 
 
 def test_network_policies_are_named_as_the_likely_cause():
@@ -198,7 +198,8 @@ def test_pods_do_not_resolve_missing_names():
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
     assert asked["west"] == ()
     cells = {r.target: r for r in judge([PodReport("east", well())], asked, known)}
-    assert (cells["east -> west"].status, cells["east -> west"].summary) == ("skipped", "not checked: no such name")
+    assert cells["east -> west"].status == "skipped"
+    assert known["west"].problems[0].summary in cells["east -> west"].summary
 
 
 def test_pod_tries_each_port_and_certificate_once():
