@@ -22,7 +22,6 @@ from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.one_network import select_network
-from bevel_tui.views.run_parts import refused
 from bevel_tui.views.state_labels import Span, glyph
 
 if TYPE_CHECKING:
@@ -203,6 +202,8 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
 
     None if the run does not tell: it has changed nothing, was rolled back, or is a removal that has left something running.
     """
+    from bevel_tui.views.run_parts import refused  # `status` needs no events, which load slowly
+
     finished = view.finished
     domains = [event.domain for event in view.list_missing_domains() if view.is_left_to_user(event)]
     if finished is None:

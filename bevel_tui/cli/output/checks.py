@@ -11,15 +11,16 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.problem import Problem
 from bevel_tui.views import host_table
-from bevel_tui.views.checks import about, cells, choose_ledger_state, format_phases, ledger, ordered
+from bevel_tui.views.checks import about, cells, format_phases, ordered
 from bevel_tui.views.host_rows import HostRow, fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.problems import draw_problem, from_check
-from bevel_tui.views.state_labels import Line, Span, clean, plural, word
+from bevel_tui.views.state_labels import Line, Span, plural, word
 from bevel_tui.views.text_width import Canvas, wrap
 
 JSON_VERSION = 1
@@ -64,7 +65,7 @@ def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> N
     table = _draw_table(rows_by_origin, canvas)
     for line in answer:
         printer.line(*line)
-    ledger_line(printer, results)
+    print_ledger_line(printer, results)
     for line in table:
         printer.line(*line)
     _print_problems(printer, host_table.list_check_problems(results), canvas, _SCREEN - len(answer) - len(table))
@@ -136,7 +137,7 @@ def _print_all(printer: TextStream, results: Sequence[CheckResult], simulated: S
     if cells(results):
         print_matrix(printer, results)
         printer.line("")
-    ledger_line(printer, results)
+    print_ledger_line(printer, results)
 
 
 def _print_result(printer: TextStream, result: CheckResult, width: int) -> None:
@@ -176,25 +177,6 @@ def print_matrix(printer: TextStream, results: Sequence[CheckResult]) -> None:
 def _draw_cells(printer: TextStream, states: Sequence[str | None], width: int) -> list[Span]:
     *others, last = (printer.label(state) if state else ("", "") for state in states)
     return [*((text.ljust(width), kind) for text, kind in others), last]
-
-
-def ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:
-    """Print whether the ledger works; nothing if no node was asked."""
-    if (line := ledger(results)) is not None:
-        printer.line(("Ledger", "bold"), "  ", printer.sign(choose_ledger_state(line)), clean(line.summary), hang=10)
-
-
-def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, object]]:
-    """The verdicts for a JSON document. `takes_transactions` is yes, no or unknown."""
-    return [
-        {
-            "network": line.target,
-            "takes_transactions": line.facts.get("answer", "unknown"),
-            "summary": line.summary,
-            "not_from": line.facts.get("not-from", "").split(),
-        }
-        for line in lines
-    ]
 
 
 def to_json(

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.cli.output.checks import describe_ledgers
+from bevel_tui.cli.output.ledger_line import describe_ledgers
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult

@@ -6,8 +6,8 @@ import dataclasses
 import json
 from collections.abc import Collection
 
-from bevel_tui.cli.output.checks import describe_ledgers, ledger_line
 from bevel_tui.cli.output.diagnosis import print_causes
+from bevel_tui.cli.output.ledger_line import describe_ledgers, print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
@@ -68,7 +68,7 @@ def _print_network(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis
     _print_state(printer, network, state, "No problem found." if is_well else "")
     if not state.has_nodes:
         return
-    ledger_line(printer, list_ledger_lines(snapshot))
+    print_ledger_line(printer, list_ledger_lines(snapshot))
     _print_causes(printer, diagnosis)
     _print_changes(printer, snapshot, diagnosis)
     if losses := list_node_losses(snapshot, network):
@@ -132,7 +132,7 @@ def print_diagnosis(
     for network, line in zip(snapshot.networks, list_ledger_lines(snapshot), strict=True):
         _print_state(printer, network, states[network.name])
         if states[network.name].has_nodes:
-            ledger_line(printer, [line])
+            print_ledger_line(printer, [line])
     if diagnosis.findings:
         print_causes(printer, diagnosis, wide=wide)
     else:

@@ -7,7 +7,8 @@ from dataclasses import replace
 from pathlib import Path
 
 from bevel_tui.cli.output import checks
-from bevel_tui.cli.output.checks import counts_in_words, ledger_line
+from bevel_tui.cli.output.checks import counts_in_words
+from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
@@ -45,7 +46,7 @@ def _print_everything(printer: TextStream, view: RunView, finished: RunFinished)
     _print_endpoints(printer, view, finished)
     if view.checks:
         printer.line("")
-        ledger_line(printer, view.checks)
+        print_ledger_line(printer, view.checks)
         printer.line(("Checks", "bold"), f"  {counts_in_words(view.checks)}")
         for problem in list_check_problems(view.checks):
             printer.problem(problem, indent=2)
