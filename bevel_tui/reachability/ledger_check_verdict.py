@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Sequence
 from bevel_tui.reachability.ledger_questions import PRIVATE_TRANSACTION, TRANSACTION
 from bevel_tui.records.checks import CheckResult
 
-WORKS, NOT_EVERYWHERE = "ledger-works", "ledger-not-everywhere"
+WORKS, _NOT_EVERYWHERE = "ledger-works", "ledger-not-everywhere"
 #: what a platform says of results that are all well, as parts of a sentence
 Words = Callable[[Iterable[CheckResult]], Iterable[str]]
 #: what explains the others comes first; codes that are not here come last
@@ -45,17 +45,16 @@ def summarize_proof(results: Iterable[CheckResult], cluster: str, network: str, 
     nodes = [result for result in ledger if result.id == "protocol"]
     if problems := sorted(filter(_is_problem, ledger), key=_rank_cause):
         return blank.model_copy(update=_describe_problems(problems, nodes))
-    sent = [result for result in ledger if result.id in (TRANSACTION, PRIVATE_TRANSACTION)]
-    proofs = [*_list_summaries(sent, "ok"), *common(ledger)]
-    return blank.model_copy(update=_describe_proofs(proofs, _list_summaries(sent, "skipped"), nodes))
+    proofs = [*_list_transactions(ledger, "ok"), *common(ledger)]
+    return blank.model_copy(update=_describe_proofs(proofs, _list_transactions(ledger, "skipped"), nodes))
 
 
 def _is_problem(result: CheckResult) -> bool:
     return result.status == "failed" or (result.status == "warning" and result.code in CAUSES)
 
 
-def _list_summaries(results: Iterable[CheckResult], status: str) -> list[str]:
-    return [result.summary for result in results if result.status == status]
+def _list_transactions(results: Iterable[CheckResult], status: str) -> list[str]:
+    return [one.summary for one in results if one.id in (TRANSACTION, PRIVATE_TRANSACTION) and one.status == status]
 
 
 def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckResult]) -> dict[str, object]:
@@ -69,16 +68,14 @@ def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckRes
     return {
         "status": first.status,
         "summary": f"{'a check has failed' if first.status == 'failed' else 'a check warns'}: {cause}",
-        "code": NOT_EVERYWHERE,
+        "code": _NOT_EVERYWHERE,
         "evidence": tuple(map(_quote, problems)),
         "remedy": first.remedy,
         "command": first.command,
     }
 
 
-def _describe_proofs(
-    proofs: Sequence[str], omissions: Sequence[str], nodes: Sequence[CheckResult]
-) -> dict[str, object]:
+def _describe_proofs(proofs: list[str], omissions: list[str], nodes: Sequence[CheckResult]) -> dict[str, object]:
     asked = [node for node in nodes if node.status != "skipped"]
     answered = {node.target for node in asked if node.status == "ok"}  # here, or in a pod of any cluster
     unasked = {node.target for node in nodes if node.status == "skipped"} - answered
@@ -86,13 +83,12 @@ def _describe_proofs(
         return {
             "status": "warning",
             "summary": f"only {len(answered)} of {len(answered | unasked)} addresses could be tested from this machine",
-            "code": NOT_EVERYWHERE,
+            "code": _NOT_EVERYWHERE,
             "evidence": tuple(sorted(map(_quote, nodes))),
             "remedy": "Fix the problems reported by the failed checks, then run the check again.",
         }
-    responding = (
-        f"{len(answered)} of {len(answered)} addresses are responding; bevel-tui cannot test whether their nodes agree"
-    )
+    count = len(answered)
+    responding = f"{count} of {count} addresses are responding; bevel-tui cannot test whether their nodes agree"
     summary = "; ".join([*(proofs or [responding]), *omissions])
     if unasked:
         summary += f" ({len(unasked)} not checked)"

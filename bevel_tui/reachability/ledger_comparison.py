@@ -165,9 +165,9 @@ def describe_blocks(results: Sequence[CheckResult]) -> Iterator[str]:
     new network may have only the genesis block when they are asked.
     """
     readings = _list_readings(results)
-    heights = [reading.height or 0 for reading in readings if reading.hashes]
+    heights = [max(reading.hashes) for reading in readings if reading.hashes]
     chains = [reading.genesis for reading in readings if reading.genesis]
-    has_sent = any((result.id, result.status) == (TRANSACTION, "ok") for result in results)
+    has_sent = (TRANSACTION, "ok") in {(result.id, result.status) for result in results}
     if len(chains) > max(len(heights), 1) and len(set(chains)) == 1:
         yield f"all {len(chains)} nodes have the same genesis block"
     elif len(heights) > 1:

@@ -84,11 +84,8 @@ def find_links(results: Iterable[CheckResult]) -> dict[tuple[str, str], str]:
     """Whether pods of one cluster reach the gateway of another: ``{(from, to): status}``, for the tested pairs."""
     links: dict[tuple[str, str], str] = {}
     for result in sorted(results, key=lambda result: _WORST.index(result.status)):
-        if (
-            result.category == "clusters"
-            and result.vantage not in ("here", result.cluster)
-            and result.status != "skipped"
-        ):
+        is_between_clusters = result.category == "clusters" and result.vantage not in ("here", result.cluster)
+        if is_between_clusters and result.status != "skipped":
             links.setdefault((result.vantage, result.cluster), result.status)
     return links
 

@@ -26,6 +26,7 @@ _DNS = ("dns-resolves", "dns-address")
 _STAGE_CHECKS = (_DNS, ("tcp-connect",), ("tls-handshake",), ("route-object", "route-backend", "route-certificate", "route-address"))  # fmt: skip
 #: the checks whose target creates a row
 _NAMING = (*_DNS, "tls-handshake", "protocol")
+_PASSED_ANSWERS = {"ws": "accepts WebSocket", "wss": "accepts WebSocket", "http": "responds over HTTP"}
 #: the answer in a few words, by the code of a check, or by the stage and the word of a pod
 _SHORT_ANSWERS = {
     "dns-no-record": "no DNS record",
@@ -238,13 +239,10 @@ def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
         # nodes are asked when they have started, so their heights in one deployment cannot be compared
         is_growing = any(check.id == "ledger-grows" and check.status == "ok" for check in checks)
         return "new blocks arrive" if is_growing else f"healthy, block {facts['block']}"
-    if channels := [reading for reading in read_facts(facts) if reading.channel]:
+    if channels := read_facts(facts):
         return f"healthy, {_describe_channels(channels)}"
-    if answer.target.startswith("tcp://"):
-        return f"port {split_target(answer.target)[1]} is open"
-    if answer.target.startswith(("ws://", "wss://")):
-        return "accepts WebSocket"
-    return "responds over HTTP" if answer.target.startswith("http://") else "responds over TLS"
+    scheme, port = answer.target.partition("://")[0], split_target(answer.target)[1]
+    return f"port {port} is open" if scheme == "tcp" else _PASSED_ANSWERS.get(scheme, "responds over TLS")
 
 
 def _describe_channels(channels: Sequence[LedgerFigures]) -> str:

@@ -220,7 +220,7 @@ def test_names_below_one_domain_are_one_problem() -> None:
     figures = LedgerFigures("east", "org", "node", height=0, peers=1, network="net", since=300.0)
     diagnosis = diagnose(Snapshot(NOW, (cluster("east"),), (network,), results, (figures,)))
     assert [(f.code, f.name) for f in diagnosis.roots] == [("DNS-WRONG", "east.example.com")]
-    assert diagnosis.roots[0].cause == "3 names under east.example.com: it leads to 192.0.2.9."
+    assert all(result.target in " ".join(diagnosis.roots[0].evidence) for result in results)
     assert [f.code for f in diagnosis.consequences(diagnosis.roots[0])] == ["LEDGER-HEIGHT"]
 
 

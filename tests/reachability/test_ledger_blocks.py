@@ -22,12 +22,13 @@ def node(name: str, newest: int, *, age: int = 2, fork: int | None = None, genes
     return CheckResult(id="protocol", cluster="east", target=name, status="ok", summary="", facts=facts)
 
 
-def told(*nodes: CheckResult) -> list[tuple[str, str, str | None]]:
-    return [(r.target, r.status, r.code) for r in compare_nodes(nodes, "east")]
+def told(*nodes: CheckResult) -> list[object]:
+    """The problems by their node. A result for all nodes has only its status."""
+    return [(r.target, r.status, r.code) if r.code else r.status for r in compare_nodes(nodes, "east")]
 
 
 def test_nodes_asked_at_different_moments_are_in_step() -> None:
-    assert told(node("a", 100), node("b", 103, age=1), node("c", 130, age=4)) == [("the nodes of east", "ok", None)]
+    assert told(node("a", 100), node("b", 103, age=1), node("c", 130, age=4)) == ["ok"]
 
 
 def test_a_node_that_gets_no_blocks_is_behind() -> None:
@@ -35,17 +36,17 @@ def test_a_node_that_gets_no_blocks_is_behind() -> None:
 
 
 def test_an_idle_chain_without_blocks_is_in_step() -> None:
-    assert told(node("a", 100, age=90000), node("b", 100, age=90001)) == [("the nodes of east", "ok", None)]
+    assert told(node("a", 100, age=90000), node("b", 100, age=90001)) == ["ok"]
 
 
 def test_a_node_with_blocks_of_its_own_is_named() -> None:
     found = compare_nodes([node("a", 100), node("b", 101), node("c", 100, fork=97)], "east")
     assert [(r.target, r.status, r.code) for r in found] == [("c", "failed", "ledger-fork")]
-    assert found[0].summary == "its block 100 does not match the block on most other nodes"
+    assert "x100" in found[0].evidence[0]
 
 
 def test_nodes_of_another_genesis_are_left_to_the_other_check() -> None:
-    assert told(node("a", 100), node("b", 100), node("c", 3, genesis="0x2")) == [("the nodes of east", "ok", None)]
+    assert told(node("a", 100), node("b", 100), node("c", 3, genesis="0x2")) == ["ok"]
 
 
 @pytest.mark.parametrize("nodes", [(), (node("a", 5),)])

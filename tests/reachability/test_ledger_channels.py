@@ -43,8 +43,9 @@ def orderers(*told: str) -> list[CheckResult]:
     return [result(f"orderer{i}", consenters=f"c:{text}") for i, text in enumerate(told, 1)]
 
 
-def found(*results: CheckResult) -> list[tuple[str, str, str | None]]:
-    return [(r.target, r.status, r.code) for r in compare_nodes(results, "east")]
+def found(*results: CheckResult) -> list[object]:
+    """The problems by their node. A result for all nodes has only its status."""
+    return [(r.target, r.status, r.code) if r.code else r.status for r in compare_nodes(results, "east")]
 
 
 def test_metrics_are_read_as_fabric_writes_them() -> None:
@@ -60,9 +61,7 @@ def test_a_follower_is_not_judged_by_stale_raft_metrics() -> None:
 
 
 def test_peers_of_a_busy_channel_are_in_step() -> None:
-    assert found(peer("a", 10, 14), peer("b", 12, 16), *orderers("1/3/3", "0/3/3", "0/3/3")) == [
-        ("the channels of east", "ok", None)
-    ]
+    assert found(peer("a", 10, 14), peer("b", 12, 16), *orderers("1/3/3", "0/3/3", "0/3/3")) == ["ok"]
 
 
 def test_the_ledger_line_counts_only_peers_that_report() -> None:

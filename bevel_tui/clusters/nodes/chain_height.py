@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Mapping
+from itertools import chain
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.nodes.node_answers import ask_program
+from bevel_tui.clusters.nodes.node_answers import read_figures
 from bevel_tui.network.model import Network
 from bevel_tui.plan.running.node_roles import list_consensus_sets
-from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
+from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -27,15 +27,14 @@ async def read_chain_height(
     if metrics is None:
         return None
 
-    async def ask(step: ReleaseStep, pod: str) -> Iterable[LedgerFigures]:
-        client, program = clusters[step.cluster].client, Program("metrics", "", metrics.port, path="/metrics")
-        reply = await ask_program(client, str(step.namespace), pod, program, network.probe.timeout)
-        blank = LedgerFigures(step.cluster, str(step.organization), step.release, asked=time.time())
-        return [figures for figures in metrics.read_page(reply.page, blank) if _is_recent(figures, metrics)]
+    async def ask(step: ReleaseStep, pod: str) -> list[int]:
+        client, seconds = clusters[step.cluster].client, network.probe.timeout
+        readings = await read_figures(client, str(step.namespace), pod, metrics, seconds) or ()
+        return [reading.height or 0 for reading in readings if _is_recent(reading, metrics)]
 
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in clusters]
     answers = await gather_all(ask(step, f"{ref.name}-0") for step in releases for ref in list_consensus_sets(step))
-    return max((one.height for answer in answers for one in answer if one.height is not None), default=None)
+    return max(chain(*answers), default=None)
 
 
 def _is_recent(figures: LedgerFigures, metrics: NodeMetrics) -> bool:

@@ -24,6 +24,7 @@ from bevel_tui.diagnosis.health.partitions import list_suspect_pools
 from bevel_tui.diagnosis.health.requests import DOUBTFUL, is_frequent
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
+from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.ledger_judge import STUCK, judge_channels
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
@@ -95,6 +96,14 @@ async def ask_program(
         return ProgramReply("answers", page=page, seconds=_read_waiting_time() - started)
 
 
+async def read_figures(
+    client: ClusterClient, namespace: str, pod: str, metrics: NodeMetrics, seconds: float
+) -> Sequence[LedgerFigures] | None:
+    """One reading of a node's metrics. None if it does not answer."""
+    reply = await ask_program(client, namespace, pod, Program("metrics", "", metrics.port, "/metrics"), seconds)
+    return metrics.read_page(reply.page, replace(UNNAMED, asked=time.time())) if reply.state == "answers" else None
+
+
 def _read_waiting_time() -> float:
     """A clock that stops while this thread computes, because that delays answers without any fault of the cluster."""
     return time.monotonic() - time.thread_time()
@@ -128,7 +137,7 @@ async def ask_nodes(
         return NO_ANSWERS
     states = asker.list_states(snapshot)
     starts = {_identify_start(state) for state in states}
-    kept = [one for one in earlier.answers if one.partner and not relays and _identify_answer(one) in starts]
+    kept = [] if relays else [one for one in earlier.answers if one.partner and _identify_answer(one) in starts]
     relaying = [state for state in states if _identify_start(state) not in map(_identify_answer, kept)]
     # one slow moment must not hide a hung program
     for _ in range(2):
@@ -264,6 +273,12 @@ def _doubt_silence(answer: ProgramAnswer, slow: Mapping[str, str]) -> ProgramAns
     return answer
 
 
+def _list_lagging(states: Sequence[NodeState]) -> list[NodeState]:
+    channels = judge_channels(chain.from_iterable(state.figures for state in states)).values()
+    behind = {peer for channel in channels for peer in channel.peers if channel.count_missing_blocks(peer)}
+    return [state for state in states if behind.intersection(state.figures) and state.settled <= time.time()]
+
+
 def _add_durations(figures: LedgerFigures, earlier: LedgerFigures | None) -> LedgerFigures:
     """Add for how long the height has not changed, and for how long transactions have waited."""
     if earlier is None:
@@ -298,16 +313,12 @@ class _Asker:
         return cls(network, shape.metrics, clients, shape.network.probe.timeout, requests)
 
     def list_states(self, snapshot: Snapshot) -> list[NodeState]:
-        return [
-            state for state in list_node_states(snapshot, self.network) if state.pod and state.cluster in self.clients
-        ]
+        return [one for one in list_node_states(snapshot, self.network) if one.pod and one.cluster in self.clients]
 
     async def ask(self, state: NodeState, program: Program) -> ProgramReply:
         async with self._limit:
-            asked = time.time()
-            reply = await ask_program(
-                self.clients[state.cluster], state.node.namespace, state.pod, program, self.seconds
-            )
+            asked, client = time.time(), self.clients[state.cluster]
+            reply = await ask_program(client, state.node.namespace, state.pod, program, self.seconds)
         if reply.page and program.port == self.metrics.port:
             self._store_page(state, reply.page, asked)
         return reply
@@ -400,10 +411,9 @@ class _Asker:
         states = [replace(state, figures=self.figures.get(state.node.id, ())) for state in states]
         longest_wait = self.metrics.longest_wait
         if not self.metrics.block_period:
-            channels = judge_channels(figures for state in states for figures in state.figures).values()
-            behind = {peer for channel in channels for peer in channel.peers if channel.count_missing_blocks(peer)}
-            lagging = [state for state in states if behind.intersection(state.figures) and state.settled <= time.time()]
-            await gather_or_stop(*(self._follow(state, STUCK, lambda one: one.since) for state in lagging))
+            await gather_or_stop(
+                *(self._follow(state, STUCK, lambda one: one.since) for state in _list_lagging(states))
+            )
         elif longest_wait is not None and longest_wait <= self.seconds:
             pools = list_suspect_pools(states)
             await gather_or_stop(*(self._follow(state, longest_wait, lambda one: one.waited) for state in pools))

@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.node_answers import ask_program
+from bevel_tui.clusters.nodes.node_answers import read_figures
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, is_ready, judge_pod
 from bevel_tui.clusters.nodes.node_roles import count_led_channels
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State, sees_everybody
 from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
-from bevel_tui.platforms.common.node_metrics import Program
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import read_facts
@@ -109,15 +107,12 @@ class NodeReader:
         metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
         if metrics is None:
             return ()
-        blank = LedgerFigures(node.cluster, node.organization, node.release, asked=time.time())
         access, workloads = self.clusters.get(node.cluster), list_workloads(self.steps[node.id])
         if access is not None and workloads:
-            pod, program = f"{workloads[0].name}-0", Program(node.role, node.role, metrics.port, "/metrics")
-            reply = await ask_program(access.client, node.namespace, pod, program, self.network.probe.timeout)
-            if reply.state == "answers":
-                return metrics.read_page(reply.page, blank)
-        facts = {name: value for result in await self._ask(node) for name, value in result.facts.items()}
-        return read_facts(facts, blank)
+            pod, seconds = f"{workloads[0].name}-0", self.network.probe.timeout
+            if (readings := await read_figures(access.client, node.namespace, pod, metrics, seconds)) is not None:
+                return readings
+        return read_facts({name: value for result in await self._ask(node) for name, value in result.facts.items()})
 
     def _list_endpoints(self, node: LedgerNode) -> list[Endpoint]:
         """The endpoints that this machine can find by the preset alone. Their certificates are the owner's concern."""

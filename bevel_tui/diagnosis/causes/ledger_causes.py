@@ -179,7 +179,7 @@ class LedgerCauses:
     def _list_obstacles(self, errors: Sequence[Finding], states: Sequence[NodeState]) -> Iterator[Finding]:
         """The errors on the way to these nodes, in the separated clusters if there are any."""
         clusters = {cluster for cut in self.health.cuts for cluster in cut} or set(self.network.clusters)
-        places = {host for state in states for host in state.hosts} | {one.gateway for one in self.network.endpoints}
+        places = {endpoint.gateway for endpoint in self.network.endpoints}.union(*(state.hosts for state in states))
         lost = {one.cluster for one in self._needs.snapshot.clusters if one.access.state == "unreachable"}
         for error in (error for error in errors if error.cluster in clusters):
             is_on_way = error.kind == "Domain" or not places.isdisjoint({error.name, f"{error.namespace}/{error.name}"})

@@ -47,7 +47,7 @@ def judge_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
     for network in snapshot.networks:
         health = judge_health(snapshot, network)
         broken |= health.cuts
-        for channel in {figures.channel for state in health.nodes for figures in state.figures}:
+        for channel in health.channels:
             reports = list_peer_reports(health.nodes, channel)
             if count_seen(reports) == len(reports):  # more would be nodes in unknown clusters
                 clusters = {report.source.cluster for report in reports if count_seen([report]) == len(reports)}

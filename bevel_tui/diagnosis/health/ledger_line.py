@@ -9,9 +9,10 @@ from __future__ import annotations
 from bevel_tui.diagnosis.health.judge import WORKS, judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
-from bevel_tui.reachability.ledger_check_verdict import NOT_EVERYWHERE
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+
+_CODE = "ledger-not-everywhere"
 
 
 def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
@@ -30,7 +31,7 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     if line.status == "ok" and health.answer != "yes":
         return line.model_copy(update={"status": "skipped"})
     if line.status == "ok" and health.reason:
-        return line.model_copy(update={"status": "warning", "code": NOT_EVERYWHERE})
+        return line.model_copy(update={"status": "warning", "code": _CODE})
     return line
 
 
@@ -57,4 +58,4 @@ def _mark_failed(line: CheckResult, health: Health, network: NetworkFacts) -> Ch
     if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not ask chaincodes
         remedy = f"{CHECK_CHAINCODE} To list manual changes, run bevel-tui plan {network.name} --diff."
     evidence = (*dict.fromkeys(broken.error for broken in health.broken_links if broken.error), *line.evidence)
-    return line.model_copy(update={"status": "failed", "code": NOT_EVERYWHERE, "remedy": remedy, "evidence": evidence})
+    return line.model_copy(update={"status": "failed", "code": _CODE, "remedy": remedy, "evidence": evidence})

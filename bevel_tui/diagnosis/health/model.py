@@ -24,6 +24,8 @@ Link = Literal[
 ]  # fmt: skip
 #: the links with which a running node does not count for a service
 DISABLING = frozenset[Link]({"chaincode", "channel", "vote"})
+#: said of a node that answers at a forwarded port
+UNREACHED_POD = "answers, but its gateway cannot connect to it"
 #: connections from the pods of one cluster to another cluster
 Direction = tuple[str, str]
 #: connections from the nodes of one organization to those of another
@@ -141,11 +143,6 @@ def rank_verdict(verdict: Verdict) -> int:
 def name_nodes(states: Sequence[NodeState]) -> str:
     """``peer0 of maker and peer1 of maker``. Many nodes are counted."""
     return join_names([str(state.node) for state in states], most=3)
-
-
-def describe_unreached_pod(state: NodeState) -> str:
-    """A clause about a node that answers at a forwarded port, but not to its gateway."""
-    return f"{state.node} answers, but its gateway cannot connect to it"
 
 
 def describe_failures(states: Sequence[NodeState]) -> str:

@@ -178,8 +178,7 @@ def _collect_nodes(reports: Iterable[NodeReport]) -> set[LedgerNode]:
 
 def _find_among_peers(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> Iterator[Direction]:
     reports = list_peer_reports(states, channel)
-    running = [report.source for report in (reports if channel else list_reports(states, ""))]
-    others = [*running, *_list_unseen_members(shape, states, channel)]
+    others = _list_members(shape, states, channel)
     period = shape.metrics.block_period if shape.metrics else 0.0
     for cluster, local in group_by_cluster(reports).items():
         # a node need not be connected to all others, so fresh blocks count more than few peers
@@ -189,14 +188,14 @@ def _find_among_peers(shape: LedgerShape, states: Sequence[NodeState], channel: 
             yield cluster, missed.cluster
 
 
-def _list_unseen_members(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> list[NodeState]:
-    """Without a contract, the other operators may not have joined a channel yet."""
-    unseen = [state for state in states if state.state == "unseen"]
+def _list_members(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> list[NodeState]:
+    """The nodes that a peer should see. Without a contract, the other operators may not have joined a channel yet."""
     if not channel:
-        return unseen
+        return [state for state in states if state.state == "unseen" or state.figures]
     contracts = (service for service in shape.services if service.contract and service.channel == channel)
-    endorsers = {node for service in contracts for node in service.quorum.list_nodes()}
-    return [state for state in unseen if state.node in endorsers and state.node.role == "peer"]
+    endorsers = {node for service in contracts for node in service.quorum.list_nodes() if node.role == "peer"}
+    unseen = [state for state in states if state.state == "unseen" and state.node in endorsers]
+    return [*(report.source for report in list_peer_reports(states, channel)), *unseen]
 
 
 def _find_among_voters(states: Sequence[NodeState], consensus: Service) -> Iterator[Direction]:

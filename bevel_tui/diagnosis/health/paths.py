@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import product
 
-from bevel_tui.diagnosis.health.model import BrokenLink, Health, Link, describe_failures, describe_unreached_pod
+from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, Link, describe_failures
 from bevel_tui.diagnosis.health.requests import RequestJudge
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.records.checks import CheckResult, split_target
@@ -99,7 +99,7 @@ class PathJudge:
             if (
                 check.code == "protocol-backend" and state.has_answered
             ):  # the gateway has answered, and so has the program
-                link, reason = "Service", describe_unreached_pod(state)
+                link, reason = "Service", f"{state.node} {UNREACHED_POD}"
             elif link == "gateway":
                 reason = f"{state.node} cannot be reached through its gateway ({error})"
             return BrokenLink(link, state, reason, host=endpoint.host, check=check)

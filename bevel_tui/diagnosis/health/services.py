@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Container, Mapping, Sequence
-from math import inf
 
 from bevel_tui.diagnosis.health.model import (
     DISABLING,
@@ -48,13 +47,16 @@ class ServiceJudge:
         self._snapshot, self._shape, self._unreached, states = snapshot, shape, unreached, health.nodes
         self._states, self._channels, self._cuts = states, health.channels, health.cuts
         self._links = [link for link in health.broken_links if link.link in DISABLING]
-        # empty blocks pass a link that loses large packets
-        limit = (shape.metrics and shape.metrics.longest_wait) or inf
-        self.stuck_pools = tuple(s for s in list_suspect_pools(states) if any(one.waited >= limit for one in s.figures))
+        self.stuck_pools = tuple(filter(self._has_stuck_pool, list_suspect_pools(states)))
         self._by_node = {state.node: state for state in states}
         self._ready = {state.node for state in states if state.state == "ready"}
         self._possible = {state.node for state in states if state.state != "down"}
         self._consensus = {service.channel: service for service in shape.services if service.kind == "consensus"}
+
+    def _has_stuck_pool(self, state: NodeState) -> bool:
+        """Empty blocks pass a link that loses large packets."""
+        limit = self._shape.metrics.longest_wait if self._shape.metrics else None
+        return limit is not None and any(figures.waited >= limit for figures in state.figures)
 
     def list_services(self) -> list[Service]:
         """The services that a transaction needs. A contract whose servers are not installed does not exist yet."""

@@ -193,7 +193,7 @@ def _read_pods(
     workloads = _list_workloads(step)
     if not workloads:
         return unseen
-    pods = _index_pods(cluster)
+    pods = index_pods(cluster)
     ready_pods = [[pod for pod in pods.get(key, ()) if _is_serving(cluster, pod)] for key in workloads]
     if all(ready_pods):
         pod = ready_pods[0][0]
@@ -216,7 +216,7 @@ def _list_workloads(step: SnapshotStep) -> tuple[str, ...]:
 def _judge_missing_pod(cluster: ClusterSnapshot, namespace: str, step: SnapshotStep) -> State:
     if not cluster.knows("Pod") and all(pod.namespace != namespace for pod in cluster.of("Pod")):
         return "unseen"
-    has_workload = any(key in _index_pods(cluster) or cluster.find(*key.split("/")) for key in _list_workloads(step))
+    has_workload = any(key in index_pods(cluster) or cluster.find(*key.split("/")) for key in _list_workloads(step))
     if has_workload or any((one.namespace, one.name) == (namespace, step.release) for one in cluster.releases):
         return "down"
     return "absent" if step.managed else "unseen"
@@ -242,7 +242,7 @@ def _measure_age(cluster: ClusterSnapshot, moment: float | None) -> float:
     return 0.0 if moment is None else max(0.0, cluster.now - moment)
 
 
-def _index_pods(cluster: ClusterSnapshot) -> dict[str, list[Pod]]:
+def index_pods(cluster: ClusterSnapshot) -> dict[str, list[Pod]]:
     """The pods by the key of their workload."""
     if "pods by workload" not in cluster.memo:
         index: dict[str, list[Pod]] = {}

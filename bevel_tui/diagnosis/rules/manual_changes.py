@@ -7,10 +7,12 @@ explains another one, and on a broken link it is the first suspect.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import chain
 from typing import Literal
 
 from bevel_tui.diagnosis.finding import Pending, advise_rollback, kubectl, make_finding
-from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
+from bevel_tui.diagnosis.object_fields import list_mounted_objects
+from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.kubernetes.changed_objects import (
@@ -23,7 +25,7 @@ from bevel_tui.records.kubernetes.changed_objects import (
     name_object,
 )
 from bevel_tui.records.objects import Pod, matches_selector, parse_time
-from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot, object_key
+from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot
 from bevel_tui.records.text.shell import quoted
 
 #: units for times, by their length in seconds
@@ -194,14 +196,8 @@ def _selects_any(cluster: ClusterSnapshot, change: ChangedObject, pods: Sequence
 
 def _list_release_pods(snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str) -> list[Pod]:
     steps = (step for network in snapshot.networks for step in network.steps if step.cluster == cluster.cluster)
-    rendered = {key for step in steps if (step.namespace, step.release) == (namespace, release) for key in step.renders}
-    pods = []
-    for pod in cluster.of("Pod"):
-        if pod.namespace == namespace:
-            kind, name = workload_of(cluster, pod, "Pod")
-            if kind != "Job" and object_key(kind, namespace, name) in rendered:
-                pods.append(pod)
-    return pods
+    rendered = chain(*(step.renders for step in steps if (step.namespace, step.release) == (namespace, release)))
+    return [pod for key in rendered if not key.startswith("Job/") for pod in index_pods(cluster).get(key, ())]
 
 
 def _find_release_namespace(snapshot: ClusterSnapshot, change: ChangedObject) -> str:

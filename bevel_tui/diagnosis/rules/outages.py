@@ -10,7 +10,7 @@ from itertools import chain
 
 from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
 from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.diagnosis.health.model import BrokenLink, Health, describe_failures, describe_unreached_pod, name_nodes
+from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, name_nodes
 from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.diagnosis.health.services import describe_stuck_pools
@@ -43,7 +43,7 @@ _OVERLOAD = "Check whether a client overloads the node, and whether the pod lack
 _STRANGERS = (
     "Somebody has added these voters. Ask their owner to start them: without a quorum, no vote can remove them."
 )
-_RESTORE_KEY = "The ledger does not list the node's key. Restore its Secret from a backup."
+_RESTORE_KEY = "The ledger does not list the node's key. Restore its Secret from a backup, and restart its pod."
 #: by link: the code, the remedy, and the command of bevel-tui
 _LINKS = {
     "requests": ("LEDGER-REQUESTS", "Read the node's log for the error. This command sends a transaction:", "check --transaction"),
@@ -100,7 +100,7 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
         elif broken.link in _LINKS:
             yield _report_link(snapshot, network, health, broken)
         elif check is not None and _is_cut_from_gateway(snapshot, state, check.code):
-            clause, evidence = f"Node {describe_unreached_pod(state)}.", [f"{check.target}: {check.summary}"]
+            clause, evidence = f"Node {state.node} {UNREACHED_POD}.", [f"{check.target}: {check.summary}"]
             yield _begin_pod_finding("NET-ANSWER", state)(clause, _DROPPED_PACKETS, evidence=evidence)
 
 

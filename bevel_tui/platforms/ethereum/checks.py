@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
 from bevel_tui.platforms.common.checks import Checks, ReachedNode, RoundTimers
@@ -42,21 +42,12 @@ RPC = "json-rpc"
 START = 180.0
 
 
-async def _probe_rpc(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    if _lacks_token(endpoint, trust):
+async def _probe_node(
+    ask: Callable[..., Awaitable[ProbeResult]], endpoint: Endpoint, target: Target, trust: Trust | None
+) -> ProbeResult:
+    if endpoint.token is not None and trust is None:  # another operator's certificate and token cannot be read
         return await _probe_refusal(endpoint, target, trust)
-    return await json_rpc(target, trust, over_tls=endpoint.over_tls)
-
-
-async def _probe_websocket(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    if _lacks_token(endpoint, trust):
-        return await _probe_refusal(endpoint, target, trust)
-    return await websocket(target, trust, over_tls=endpoint.over_tls)
-
-
-def _lacks_token(endpoint: Endpoint, trust: Trust | None) -> bool:
-    """Whether the endpoint belongs to another operator, whose certificate and token cannot be read."""
-    return endpoint.token is not None and trust is None
+    return await ask(target, trust, over_tls=endpoint.over_tls)
 
 
 async def _probe_refusal(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
@@ -162,15 +153,13 @@ def _judge_block_number(where: str, answer: str, others: int) -> AnswerVerdict:
         replies = {reply["id"]: reply["result"] for reply in json.loads(answer)}
         height, count = int(replies[1], 16), int(replies[2], 16)
     except (ValueError, TypeError, KeyError, RecursionError):
-        return AnswerVerdict(
-            "failed", f"{where} is not responding as an Ethereum node", "protocol-answer", (answer[:200],)
-        )
+        summary = f"{where} is not responding as an Ethereum node"
+        return AnswerVerdict("failed", summary, "protocol-answer", (answer[:200],))
     evidence = (f"eth_blockNumber {height}, net_peerCount {count}",)
     if count == 0 and others > 0:
         return AnswerVerdict("failed", f"{where} has no peers", "ledger-no-peers", evidence)
-    return AnswerVerdict(
-        "ok", f"{where} is at block {height} with {count} peer{'' if count == 1 else 's'}", None, evidence
-    )
+    summary = f"{where} is at block {height} with {count} peer{'' if count == 1 else 's'}"
+    return AnswerVerdict("ok", summary, None, evidence)
 
 
 def _judge_upcheck(where: str, answer: str) -> AnswerVerdict | None:
@@ -194,8 +183,8 @@ CHECKS = Checks(
     majority=_find_quorum,
     round_timers=_describe_round_timers,
     probes={
-        RPC: ProtocolProbe(_probe_rpc),
-        "ws": ProtocolProbe(_probe_websocket),
+        RPC: ProtocolProbe(partial(_probe_node, json_rpc)),
+        "ws": ProtocolProbe(partial(_probe_node, websocket)),
         "tessera": ProtocolProbe(_probe_tessera),
     },
     pod_probes=lambda network: pod_probes(len(_list_node_clusters(network)) - 1),

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 
 from bevel_tui.platforms.ethereum.probes import NODE, PEERS, PEERS_REQUEST, is_majority, mesh
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, CONTAINER
@@ -40,10 +41,8 @@ def _read_peers(report: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tu
 
 def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
     """The requests of a pod in the endpoints' own cluster."""
-    peer_questions = [
-        HostQuestion(host, (("peers", ADMINISTRATION_PORT),)) for _, host in _list_closed_nodes(endpoints)
-    ]
-    return [*peer_questions, *tessera_peers_check.questions(endpoints)]
+    about_peers = [HostQuestion(host, (("peers", ADMINISTRATION_PORT),)) for _, host in _list_closed_nodes(endpoints)]
+    return [*about_peers, *tessera_peers_check.questions(endpoints)]
 
 
 def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
@@ -83,13 +82,6 @@ def _restate_answer(report: PodReport, endpoint: Endpoint, own_id: str, peers: S
     script = f"fetch('http://127.0.0.1:{ADMINISTRATION_PORT}',{options}).then(r=>r.text()).then(console.log)"
     request = f"node --eval {quoted(script)}"
     command = f"{kubectl(report.context, namespace)} exec {name}-0 -c {CONTAINER} -- {request}"
-    for check, facts in (("protocol", {NODE: own_id}), ("ledger-peers", {PEERS: " ".join(peers)})):
-        yield CheckResult(
-            id=check,
-            cluster=endpoint.cluster,
-            target=endpoint.url,
-            status="ok",
-            summary="",
-            facts=facts,
-            command=command,
-        )
+    answer = partial(CheckResult, cluster=endpoint.cluster, target=endpoint.url, status="ok", summary="")
+    yield answer(id="protocol", facts={NODE: own_id}, command=command)
+    yield answer(id="ledger-peers", facts={PEERS: " ".join(peers)})

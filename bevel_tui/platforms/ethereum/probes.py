@@ -16,6 +16,7 @@ import time
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import pairwise
+from typing import NamedTuple
 
 from bevel_tui.platforms.ethereum.signing import decode
 from bevel_tui.reachability.ledger_agreement import list_node_answers
@@ -42,15 +43,13 @@ def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     others = len(graph.nodes) - 1
     if others < 1 or not own_nodes:
         return []
-    problems = [
-        _report_missing_peers(node, missed, others) for node in own_nodes if (missed := graph.list_missed(node))
-    ]
-    if problems:
+    if problems := list(filter(None, (_report_missing_peers(node, graph) for node in own_nodes))):
         return problems
     share = "all" if all(map(graph.is_connected_to_all, own_nodes)) else "most of the"
     summary = f"every node that reports its peers is connected to {share} {others} others"
     evidence = tuple(f"{node.target}: {len(graph.list_reported(node) or ())} peers" for node in own_nodes)
-    return [_make_result(cluster, f"the nodes of {cluster}", summary, evidence)]
+    target = f"the nodes of {cluster}"
+    return [CheckResult(id=MESH, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)]
 
 
 class _PeerGraph:
@@ -98,43 +97,23 @@ def is_majority(count: int, others: int) -> bool:
     return 2 * count > min(others, MAX_PEERS)
 
 
-def _report_missing_peers(node: CheckResult, missed: Sequence[CheckResult], others: int) -> CheckResult:
-    names = [f"{missed_node.target} ({missed_node.cluster})" for missed_node in missed]
+def _report_missing_peers(node: CheckResult, graph: _PeerGraph) -> CheckResult | None:
+    names, others = [f"{missed.target} ({missed.cluster})" for missed in graph.list_missed(node)], len(graph.nodes) - 1
+    if not names:
+        return None
     more = f" and {len(names) - 2} more" if len(names) > 3 else ""
-    shown_names = ", ".join(names[: 2 if more else 3])
-    return _make_result(
-        node.cluster,
-        node.target,
-        f"no connection to {shown_names}{more}",
-        (f"peers: {others - len(missed)} of {others} other nodes", *(f"missing: {name}" for name in names)),
+    return CheckResult(
+        id=MESH,
+        cluster=node.cluster,
+        target=node.target,
+        status="warning",
+        summary=f"no connection to {', '.join(names[: 2 if more else 3])}{more}",
+        evidence=(f"peers: {others - len(names)} of {others} other nodes", *(f"missing: {name}" for name in names)),
         code="ledger-missing-peers",
         remedy="Check whether the p2p ports of the missing nodes can be reached (see the tcp-connect and cluster-path checks), "
         "and whether each side's static node list has the correct address for the other side. If everything is correct, the node "
         "started before the DNS records existed. In that case, delete its pod.",
         command=node.command or f"curl -s -H 'Content-Type: application/json' -d '{PEERS_REQUEST}' {node.target}",
-    )
-
-
-def _make_result(
-    cluster: str,
-    target: str,
-    summary: str,
-    evidence: tuple[str, ...],
-    *,
-    code: str | None = None,
-    remedy: str | None = None,
-    command: str | None = None,
-) -> CheckResult:
-    return CheckResult(
-        id=MESH,
-        cluster=cluster,
-        target=target,
-        status="ok" if code is None else "warning",
-        summary=summary,
-        code=code,
-        evidence=evidence,
-        remedy=remedy,
-        command=command,
     )
 
 
@@ -145,43 +124,55 @@ CLOCKS_DIFFER = 5.0
 SELDOM = 30.0
 #: a chain that stopped with at most this number of blocks has never worked
 YOUNG = 5
+_JSON = {"Content-Type": "application/json"}
 #: bytes of a client's request with a transaction. A limit or a link that drops large packets lets small reads pass
 TRANSACTION_SIZE = 4096
 #: the newest blocks whose hashes a node reports. It also reports older ones whose number is a multiple of one of the steps
 _NEWEST, _STEPS = 8, (16, 64, 256)
 
 
+class _RpcNode(NamedTuple):
+    """The way to a node. Its requests raise ProbeError."""
+
+    target: Target
+    trust: Trust | None
+    over_tls: bool
+
+    async def request_number(self, method: str, phases: dict[str, float], size: int = 0) -> int:
+        quantity = await call(*self, method, phases, size=size)
+        try:
+            return int(str(quantity), 16)
+        except ValueError:
+            raise ProbeError("answer", f"{method} returned {quantity!r}, which is not a number") from None
+
+    async def request_optional(self, method: str, *params: object) -> object:
+        """None if the request fails. A node without such an interface can be healthy."""
+        with contextlib.suppress(ProbeError):
+            return await call(*self, method, {}, params)
+        return None
+
+
 async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
-    """Request `eth_chainId` and `eth_blockNumber` from an Ethereum node, and the genesis block's hash if the node
-    reports it."""
+    """Request `eth_chainId`, `eth_blockNumber` in the size of a transaction, and the blocks that the node reports."""
+    node = _RpcNode(target, trust, over_tls)
     phases: dict[str, float] = {}
-    chain = _parse_quantity(await call(target, trust, over_tls, "eth_chainId", phases), "eth_chainId")
-    block = await _request_height_like_client(target, trust, over_tls, phases)
-    facts = {"chain-id": str(chain), "block": str(block)}
-    with contextlib.suppress(ProbeError):  # a node without this API can be healthy
-        first = await call(target, trust, over_tls, "eth_getBlockByNumber", {}, ["0x0", False])
-        if isinstance(first, dict) and first.get("hash"):
-            facts["genesis"] = str(first["hash"])
-    with contextlib.suppress(ProbeError):
-        own_id = node_id(await call(target, trust, over_tls, "admin_nodeInfo", {}))
-        facts |= {NODE: own_id} if own_id else {}
-    with contextlib.suppress(ProbeError, ValueError, TypeError, KeyError):
-        facts |= await _read_recent_blocks(target, trust, over_tls, block)
-    evidence = [*target.route, f"eth_chainId {chain}", f"eth_blockNumber {block}"]
-    evidence += [f"genesis block {facts['genesis']}"] if "genesis" in facts else []
-    return ProbeResult(f"the node is responding: block {block} of chain {chain}", tuple(evidence), phases, facts=facts)
-
-
-async def _request_height_like_client(
-    target: Target, trust: Trust | None, over_tls: bool, phases: dict[str, float]
-) -> int:
-    """Request `eth_blockNumber` in the size of a transaction. Call this after a small request has passed."""
+    chain = await node.request_number("eth_chainId", phases)
     try:
-        height = await call(target, trust, over_tls, "eth_blockNumber", phases, size=TRANSACTION_SIZE)
+        block = await node.request_number("eth_blockNumber", phases, TRANSACTION_SIZE)
     except ProbeError as error:
         error.words += f" (the request had {TRANSACTION_SIZE} bytes, like a transaction; a small one has passed)"
         raise
-    return _parse_quantity(height, "eth_blockNumber")
+    facts = {"chain-id": str(chain), "block": str(block)}
+    evidence = [*target.route, f"eth_chainId {chain}", f"eth_blockNumber {block}"]
+    first = await node.request_optional("eth_getBlockByNumber", "0x0", False)
+    if isinstance(first, dict) and first.get("hash"):
+        facts["genesis"] = str(first["hash"])
+        evidence.append(f"genesis block {first['hash']}")
+    if own_id := node_id(await node.request_optional("admin_nodeInfo")):
+        facts[NODE] = own_id
+    with contextlib.suppress(ProbeError, ValueError, TypeError, KeyError):
+        facts |= await _read_recent_blocks(node, block) if block else {}
+    return ProbeResult(f"the node is responding: block {block} of chain {chain}", tuple(evidence), phases, facts=facts)
 
 
 def list_recent_numbers(newest: int) -> list[int]:
@@ -195,40 +186,31 @@ def list_recent_numbers(newest: int) -> list[int]:
     return sorted((number for number in numbers if number > 0), reverse=True)
 
 
-async def _read_recent_blocks(target: Target, trust: Trust | None, over_tls: bool, newest: int) -> dict[str, str]:
+async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
     """Request several blocks at once, for the facts that `ledger_comparison` compares."""
-    numbers = list_recent_numbers(newest)
-    if not numbers:
-        return {}
     requests = [
         {"jsonrpc": "2.0", "id": number, "method": "eth_getBlockByNumber", "params": [hex(number), False]}
-        for number in numbers
+        for number in list_recent_numbers(newest)
     ]
-    headers = {"Content-Type": "application/json"}
-    body = json.dumps(requests).encode()
-    response = await http(target, trust, over_tls, {}, method="POST", headers=headers, body=body)
-    current_time = time.time()
-    answers = json.loads(response.body)
+    response = await http(*node, {}, method="POST", headers=_JSON, body=json.dumps(requests).encode())
+    current_time, answers = time.time(), json.loads(response.body)
     if not isinstance(answers, list):  # a single error instead of a list
         return {}
     blocks = {int(answer["result"]["number"], 16): answer["result"] for answer in answers if answer.get("result")}
     times = sorted(int(block["timestamp"], 16) for number, block in blocks.items() if number > newest - _NEWEST)
     age, hashes = current_time - max(times), {number: block["hash"][2:18] for number, block in blocks.items()}
     interval = max((late - early for early, late in pairwise(times)), default=0)
-    is_unlisted = age > LATENESS and await _is_unlisted(
-        target, trust, over_tls, blocks[max(blocks)].get("extraData", "")
-    )
-    return write_chain_facts(
-        replace(UNNAMED, hashes=hashes, block_age=age, longest_interval=interval, is_unlisted=is_unlisted)
-    )
+    is_unlisted = age > LATENESS and await _is_unlisted(node, blocks[max(blocks)].get("extraData", ""))
+    reading = replace(UNNAMED, hashes=hashes, block_age=age, longest_interval=interval, is_unlisted=is_unlisted)
+    return write_chain_facts(reading)
 
 
-async def _is_unlisted(target: Target, trust: Trust | None, over_tls: bool, extra_data: str) -> bool:
+async def _is_unlisted(node: _RpcNode, extra_data: str) -> bool:
     """Whether a header of QBFT or IBFT 2.0 lacks the key with which a Besu node runs. False if either does not tell."""
-    with contextlib.suppress(ProbeError, ValueError, LookupError):
-        if key := re.match(r"enode://([0-9a-fA-F]{128})@", str(await call(target, trust, over_tls, "net_enode", {}))):
-            from eth_hash.auto import keccak
+    if key := re.match(r"enode://([0-9a-fA-F]{128})@", str(await node.request_optional("net_enode"))):
+        from eth_hash.auto import keccak
 
+        with contextlib.suppress(ValueError, LookupError):
             validators = decode(bytes.fromhex(extra_data.removeprefix("0x")))[1]
             address = keccak(bytes.fromhex(key[1]))[-20:]
             return isinstance(validators, list) and bool(validators) and address not in validators
@@ -240,14 +222,13 @@ async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: 
 
     With `enough`, that many peers cause no warning, even if they are not most of the others.
     """
+    node = _RpcNode(target, trust, over_tls)
     phases: dict[str, float] = {}
-    count = _parse_quantity(await call(target, trust, over_tls, "net_peerCount", phases), "net_peerCount")
+    count = await node.request_number("net_peerCount", phases)
     evidence = (*target.route, f"net_peerCount {count}", f"other nodes in the network: {others}")
     facts = {"peer-count": str(count)}
-    with contextlib.suppress(ProbeError):  # the ADMIN interface can be disabled
-        peer_entries = await call(target, trust, over_tls, "admin_peers", {})
-        if isinstance(peer_entries, list):
-            facts[PEERS] = " ".join(sorted(filter(None, map(node_id, peer_entries))))
+    if isinstance(peer_entries := await node.request_optional("admin_peers"), list):
+        facts[PEERS] = " ".join(sorted(filter(None, map(node_id, peer_entries))))
     if count == 0 and others:
         raise ProbeError("no-peers", "the node has no peers", evidence=evidence, phases=phases)
     if count < (enough or others) and not is_majority(count, others):
@@ -278,9 +259,9 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
     block that is younger than `pause` is sufficient. For a chain with more than `YOUNG` blocks, one that is younger
     than `period` is sufficient.
     """
+    node = _RpcNode(target, trust, over_tls)
     phases: dict[str, float] = {}
-    first = _parse_quantity(await call(target, trust, over_tls, "eth_blockNumber", phases), "eth_blockNumber")
-    age = await _newest_age(target, trust, over_tls)
+    first, age = await node.request_number("eth_blockNumber", phases), await _request_block_age(node)
     times = f"block period of an idle chain: {period:g} s, or up to {pause:g} s if validators are down"
     if age is not None and _is_recent_enough(first, age, period, pause):
         summary = f"blocks are being created: the latest block ({first}) is {max(age, 0.0):.0f} s old"
@@ -289,7 +270,7 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
     started, block = time.perf_counter(), first
     while block <= first and (waited := time.perf_counter() - started) < patience:
         await asyncio.sleep(min(max(period / 10, 0.1), 1.0, patience - waited))
-        block = _parse_quantity(await call(target, trust, over_tls, "eth_blockNumber", {}), "eth_blockNumber")
+        block = await node.request_number("eth_blockNumber", {})
     took = time.perf_counter() - started
     evidence = (*target.route, f"eth_blockNumber {first}, after {took:.1f} s {block}", times)
     if block <= first:
@@ -311,11 +292,10 @@ def _find_remaining_pause(block: int, age: float | None, pause: float) -> float:
     return pause - age if block > 0 and age >= -CLOCKS_DIFFER else 0.0
 
 
-async def _newest_age(target: Target, trust: Trust | None, over_tls: bool) -> float | None:
-    """The newest block's age in seconds, from its timestamp and this machine's clock. None if the node does not
-    report it."""
-    with contextlib.suppress(ProbeError, ValueError):
-        newest = await call(target, trust, over_tls, "eth_getBlockByNumber", {}, ["latest", False])
+async def _request_block_age(node: _RpcNode) -> float | None:
+    """The newest block's age in seconds, by this machine's clock. None if the node does not report it."""
+    newest = await node.request_optional("eth_getBlockByNumber", "latest", False)
+    with contextlib.suppress(ValueError):
         if isinstance(newest, dict) and "timestamp" in newest:
             return time.time() - int(str(newest["timestamp"]), 16)
     return None
@@ -350,29 +330,16 @@ async def call(
 ) -> object:
     """The result of a JSON-RPC method. Blanks fill the request up to `size` bytes. Raises ProbeError with the node's message."""
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}).encode().rjust(size)
-    headers = {"Content-Type": "application/json"}
-    response = await http(target, trust, over_tls, phases, method="POST", headers=headers, body=body)
+    response = await http(target, trust, over_tls, phases, method="POST", headers=_JSON, body=body)
     must_be_served(response, target, phases)
     parsed = as_json(response)
-    if response.status == 401:
-        message = "the node requires a valid token (HTTP 401)"
-        raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases)
-    if response.status == 403:
-        message = f"the node rejects the host name {target.host} (HTTP 403)"
-        evidence = quote_response(response, target)
-        raise ProbeError("answer", message, evidence=evidence, phases=phases, is_host_rejected=True)
-    if "result" not in parsed:
-        error = parsed.get("error")
-        message = (
-            str(error.get("message")) if isinstance(error, dict) else f"HTTP {response.status}, no JSON-RPC result"
-        )
-        raise ProbeError("answer", f"{method}: {message}", evidence=quote_response(response, target), phases=phases)
-    return parsed["result"]
-
-
-def _parse_quantity(value: object, method: str) -> int:
-    """Parse a JSON-RPC quantity ("0x1a"). Raises ProbeError."""
-    try:
-        return int(str(value), 16)
-    except ValueError:
-        raise ProbeError("answer", f"{method} returned {value!r}, which is not a number") from None
+    if "result" in parsed and response.status not in (401, 403):
+        return parsed["result"]
+    error = parsed.get("error")
+    problem = str(error.get("message")) if isinstance(error, dict) else f"HTTP {response.status}, no JSON-RPC result"
+    message = {
+        401: "the node requires a valid token (HTTP 401)",
+        403: f"the node rejects the host name {target.host} (HTTP 403)",
+    }.get(response.status, f"{method}: {problem}")
+    evidence = quote_response(response, target)
+    raise ProbeError("answer", message, evidence=evidence, phases=phases, is_host_rejected=response.status == 403)

@@ -10,6 +10,7 @@ from __future__ import annotations
 import json
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from bevel_tui.platforms.common.checks import health_address, with_health
@@ -87,30 +88,23 @@ def compare(
         return []
     usual_genesis = Counter(node.first for node in sorted(nodes)).most_common(1)[0][0]
     front = max((node for node in nodes if node.first == usual_genesis), key=lambda node: node.number)
-    problems = [problem for node in cluster_nodes if (problem := _find_problem(node, usual_genesis, front)) is not None]
-    if problems:
+    if problems := [problem for node in cluster_nodes if (problem := _find_problem(node, front))]:
         return problems
     number = min(node.number for node in cluster_nodes)
     summary = f"new blocks are being finalized on every node in {only} (latest: {number})"
     evidence = tuple(f"{node.target}: block {node.number}, {node.age:.0f} s old" for node in cluster_nodes)
-    return [
-        CheckResult(
-            id=FINALITY,
-            cluster=only,
-            target=f"the nodes of {only}",
-            status="ok",
-            summary=summary,
-            evidence=evidence,
-            vantage=only,
-            facts={"finalized": str(number)},
-        )
-    ]
+    result = _begin_result(only, f"the nodes of {only}")
+    return [result(status="ok", summary=summary, evidence=evidence, facts={"finalized": str(number)})]
 
 
-def _find_problem(node: FinalizedBlock, usual_genesis: str, front: FinalizedBlock) -> CheckResult | None:
-    if node.first != usual_genesis:
+def _begin_result(cluster: str, target: str) -> partial[CheckResult]:
+    return partial(CheckResult, id=FINALITY, cluster=cluster, target=target, vantage=cluster)
+
+
+def _find_problem(node: FinalizedBlock, front: FinalizedBlock) -> CheckResult | None:
+    if node.first != front.first:
         code, remedy = "ledger-other-genesis", TWO_LEDGERS
-        summary = f"it has a different ledger: its first block is {node.first}, but most nodes have {usual_genesis}"
+        summary = f"it has a different ledger: its first block is {node.first}, but most nodes have {front.first}"
     elif node.age <= HALTED:
         return None
     elif front.age <= HALTED:
@@ -127,16 +121,8 @@ def _find_problem(node: FinalizedBlock, usual_genesis: str, front: FinalizedBloc
             "More than two thirds of the validators must be running and connected. Find the validators that are "
             "stopped or disconnected, and read their logs."
         )
-    return CheckResult(
-        id=FINALITY,
-        cluster=node.cluster,
-        target=node.target,
-        status="warning" if code == "ledger-behind" else "failed",
-        summary=summary,
-        code=code,
-        remedy=remedy,
-        vantage=node.cluster,
-    )
+    status = "warning" if code == "ledger-behind" else "failed"
+    return _begin_result(node.cluster, node.target)(status=status, summary=summary, code=code, remedy=remedy)
 
 
 def _judge_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckResult:

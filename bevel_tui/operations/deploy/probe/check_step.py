@@ -14,9 +14,9 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
-from bevel_tui.operations.deploy.probe.crashing_pods import report_crashing_pods
 from bevel_tui.operations.deploy.probe.grown_rounds import end_grown_rounds
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.event_log import Emitter
@@ -27,10 +27,11 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import CheckDone, CheckRetried, StepWaiting
+from bevel_tui.records.events import CheckDone, CheckRetried, FindingRaised, StepWaiting
+from bevel_tui.records.findings import insert_context
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
-from bevel_tui.tasks import run_tasks
+from bevel_tui.tasks import gather_or_stop, run_tasks
 
 STOPPED = Result("cancelled", "stopped while checking")
 _Tell = Callable[[CheckResult], None]
@@ -96,8 +97,12 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
     async def skip_after_failure() -> Result:
         return skip_for(await ctx.progress.wait_for_failure(needs))
 
-    checking = _check_components(ctx, step, asking, answered)
-    return await ctx.cancel.unless_stopped(_await_first(checking, skip_after_failure())) or STOPPED
+    async def check_unless_skipped() -> Result:
+        async with run_tasks(_check_components(ctx, step, asking, answered), skip_after_failure()) as tasks:
+            await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+            return next(task for task in tasks if task.done()).result()
+
+    return await ctx.cancel.unless_stopped(check_unless_skipped()) or STOPPED
 
 
 async def _check_components(
@@ -113,8 +118,35 @@ async def _check_components(
         answered(ctx, step)
     await ctx.progress.wait_for_success(needs)
     if result.outcome == "failed":
-        await report_crashing_pods(ctx, step)
+        await _report_crashing_pods(ctx, step)
     return result
+
+
+async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
+    """Emit a finding for each pod of the checked releases that ends with errors.
+
+    Some charts give their nodes no readiness probe. Their releases are complete as soon as the program starts, and an error
+    that ends it later only shows as an address without an answer.
+    """
+    from bevel_tui.diagnosis.rules.all_rules import apply_rules  # a run whose checks pass needs no rules
+
+    own, access = _list_checked_objects(ctx, step), ctx.access(step)
+    namespaces = sorted({namespace for namespace, _, _ in own})
+    object_caches = [ctx.tools.watcher.object_cache(step.cluster, access.client, namespace) for namespace in namespaces]
+    await gather_or_stop(*(object_cache.follow(("Pod", "ReplicaSet", "Event")) for object_cache in object_caches))
+    snapshot = ctx.tools.watcher.snapshot(step.cluster, object_caches, ctx.failure_logs.get(step.cluster, {}))
+    for finding in apply_rules(snapshot, ctx.pending(step.cluster)):
+        pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
+        if pod and finding.severity == "error" and (pod.namespace, *workload_of(snapshot, pod, "Pod")) in own:
+            ctx.emit(FindingRaised(step=step.id, finding=insert_context(finding, access.context)))
+
+
+def _list_checked_objects(ctx: RunContext, step: CheckStep) -> set[tuple[str, str, str]]:
+    """Namespace, kind and name of the objects in the releases with endpoints."""
+    needed = (ctx.progress.steps.get(name) for name in ctx.progress.needs.get(step.id, ()))
+    releases = (release for release in needed if isinstance(release, ReleaseStep) and release.endpoints)
+    refs = (item.ref for release in releases for item in release.expects)
+    return {(ref.namespace, ref.kind, ref.name) for ref in refs if ref.namespace is not None}
 
 
 def _serves(release: ReleaseStep, endpoint: Endpoint) -> bool:
@@ -125,19 +157,9 @@ def _serves(release: ReleaseStep, endpoint: Endpoint) -> bool:
 
 def choose_retry_time(network: Network) -> float:
     """Seconds for which failed checks are repeated after a deployment."""
-    probe = network.probe
-    return (
-        probe.retry
-        if "retry" in probe.model_fields_set
-        else max(probe.retry, platform(network.platform.type).checks().start)
-    )
-
-
-async def _await_first(*work: Awaitable[Result]) -> Result:
-    """Return the first result and cancel the other coroutines."""
-    async with run_tasks(*work) as tasks:
-        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-        return next(task for task in tasks if task.done()).result()
+    if "retry" in network.probe.model_fields_set:
+        return network.probe.retry
+    return max(network.probe.retry, platform(network.platform.type).checks().start)
 
 
 async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: CheckStep) -> Result:

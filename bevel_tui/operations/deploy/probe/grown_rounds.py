@@ -44,8 +44,7 @@ async def end_grown_rounds(ctx: RunContext, step: Step) -> None:
     async def is_decided() -> bool:
         nonlocal health
         health = await read_health(ctx.proposal, ctx.clusters)
-        is_explained = health.answer == "yes" or bool(health.culprits) or health.has_grown_rounds
-        return is_explained or not _has_new_nodes(health)
+        return not _may_still_change(health)
 
     async def has_blocks() -> bool:
         return (await read_health(ctx.proposal, ctx.clusters)).answer == "yes"
@@ -59,7 +58,10 @@ def _was_installed(ctx: RunContext, node: ReleaseStep) -> bool:
     return node.managed and node.id in ctx.decisions and bool(ctx.decisions[node.id].records)
 
 
-def _has_new_nodes(health: Health) -> bool:
+def _may_still_change(health: Health) -> bool:
+    """Whether nodes that have just started may yet end a halt, or show its cause."""
+    if health.answer == "yes" or health.culprits or health.has_grown_rounds:
+        return False
     return any(state.figures and state.settled > time.time() for state in health.nodes)
 
 

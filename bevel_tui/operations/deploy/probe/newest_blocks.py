@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import ChainMap
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
@@ -22,7 +23,7 @@ async def read_newest_blocks(
     near = next(iter(clusters.values()))
     checks = (step for step in question.steps if isinstance(step, CheckStep))
     parts = await gather_all(_ask(reach, clusters.get(check.cluster, near), check, endpoints) for check in checks)
-    return {node: block for part in parts for node, block in part.items()}
+    return dict(ChainMap(*parts))
 
 
 async def _ask(

@@ -7,6 +7,7 @@ from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping, Se
 from dataclasses import replace
 from functools import partial
 from itertools import chain
+from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -17,7 +18,6 @@ from bevel_tui.clusters.probe_pod import place_in, run_probe
 from bevel_tui.clusters.route_objects import Routes
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import nodes_or_none
-from bevel_tui.operations.deploy.dns.external_dns import check_external_dns
 from bevel_tui.operations.deploy.probe import exposure
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.platforms.common.checks import BetweenNodes, Checks, ReachedNode
@@ -27,9 +27,6 @@ from bevel_tui.reachability.checks import SOCKETS, Ready, ReportRetry, check_clu
 from bevel_tui.reachability.connection_probes import CONNECTIONS
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, PodNames
 from bevel_tui.reachability.dns.resolver import Resolver
-from bevel_tui.reachability.dns.updates import TsigKey, Updater, UpdateResult
-from bevel_tui.reachability.dns.wait import PATIENCE, GateState, gate
-from bevel_tui.reachability.dns.zone_changes import read_changes
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, records, zone_lines
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
@@ -40,13 +37,17 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 from bevel_tui.records.text.address_names import read_address
 from bevel_tui.tasks import gather_or_stop
+
+if TYPE_CHECKING:  # `status` neither writes records nor waits for them
+    from bevel_tui.reachability.dns.updates import Updater, UpdateResult
+    from bevel_tui.reachability.dns.wait import GateState
+    from bevel_tui.records.events import DnsRecord
 
 #: timeout in seconds for a name server when a run only determines the necessary changes
 FORESEE = 2.0
@@ -137,15 +138,14 @@ class LiveReachability:
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
     ) -> AsyncGenerator[GateState]:
         """Report the state of the domain until it leads to the gateway."""
-        simulated = access.simulation is not None
-        resolver = self._choose_resolver(access)
-        is_single_attempt = patience == 0
+        from bevel_tui.reachability.dns.wait import PATIENCE, gate
+        from bevel_tui.reachability.dns.zone_changes import read_changes
+
+        simulated, resolver = access.simulation is not None, self._choose_resolver(access)
+        is_single_attempt, pods = patience == 0, None
         self._is_deploying |= not is_single_attempt
-        pods = (
-            None
-            if is_single_attempt or read_address(step.domain)
-            else self._prepare_pods(access, step.hosts, addresses, in_background=True)
-        )
+        if not is_single_attempt and not read_address(step.domain):
+            pods = self._prepare_pods(access, step.hosts, addresses, in_background=True)
         states = gate(
             step.domain,
             step.hosts,
@@ -216,6 +216,8 @@ class LiveReachability:
         return await self._make_updater(access, step, "").marked(step.domain)
 
     def _make_updater(self, access: ConnectedCluster, step: DnsStep, secret: str, timeout: float = 5.0) -> Updater:
+        from bevel_tui.reachability.dns.updates import TsigKey, Updater
+
         if step.update is None:
             raise ValueError(f"{step.id} has no server that accepts updates")
         if access.simulation is not None:
@@ -232,14 +234,11 @@ class LiveReachability:
         lookup = await resolver.lookup(f"{PROBE_LABEL}.{step.domain}")
         if lookup.outcome in {"no-authority", "timeout"}:
             return None
-        names = [address for address in addresses if not is_ip(address)]
+        names = {address.rstrip(".").lower() for address in addresses if not is_ip(address)}
         behind = await resolver.find_gateway_addresses(addresses)
         gateway_ips = {normalize_address(address) for address in (*addresses, *behind) if is_ip(address)}
         aliases = {name.rstrip(".").lower() for name in lookup.chain}
-        return bool(
-            gateway_ips & {*map(normalize_address, lookup.addresses)}
-            or aliases & {name.rstrip(".").lower() for name in names}
-        )
+        return bool(gateway_ips & {*map(normalize_address, lookup.addresses)} or aliases & names)
 
     async def try_gateway(
         self, access: ConnectedCluster, endpoints: Sequence[Endpoint], addresses: Sequence[str]
@@ -260,7 +259,12 @@ class LiveReachability:
 
     async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
         """Check the external-dns that should create a domain's records. Raises ApiError."""
-        return await check_external_dns(access, step.domain, gateway, self._choose_resolver(access), self._owners)
+        return await self._check_external_dns(access, step.domain, gateway)
+
+    async def _check_external_dns(self, access: ConnectedCluster, domain: str, gateway: AddressStep) -> CheckResult:
+        from bevel_tui.operations.deploy.dns.external_dns import check_external_dns
+
+        return await check_external_dns(access, domain, gateway, self._choose_resolver(access), self._owners)
 
     def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
         """The records that the domain's zone must contain."""
@@ -279,10 +283,8 @@ class LiveReachability:
         """Run all checks of a cluster's endpoints, and repeat failed ones for `retry` seconds. Raises ApiError."""
         questions = self._checks.nodes(self._network, settled, False)
         probes = self._checks.probes if settled else {**self._checks.probes, **self._checks.preliminary_probes}
-        fails = self._options.fail_on_exposure
-        async for result in self._check_endpoints(
-            access, step, gateway, retry, questions, probes, ready, self._checks.exposure_probes
-        ):
+        fails, exposures = self._options.fail_on_exposure, self._checks.exposure_probes
+        async for result in self._check_endpoints(access, step, gateway, retry, questions, probes, ready, exposures):
             yield exposure.add_remedy(self._network, result, fails=fails)
         if ready is not None:
             await ready(None)
@@ -307,7 +309,7 @@ class LiveReachability:
         self._gateways.update(dict.fromkeys(addresses, step.cluster))
         uses_external_dns = self._network.dns_mode(self._network.cluster(step.cluster)) == "external-dns"
         if uses_external_dns and gateway is not None and addresses and step.domain:
-            yield await check_external_dns(access, step.domain, gateway, self._choose_resolver(access), self._owners)
+            yield await self._check_external_dns(access, step.domain, gateway)
         keys = _EndpointKeys(access)
         await keys.read(step.endpoints if ready is None else ())
         pods = self._prepare_pods(access, (endpoint.host for endpoint in step.endpoints if endpoint.exposed), addresses)
@@ -407,12 +409,11 @@ class LiveReachability:
     async def _open_interface(self, access: ConnectedCluster, endpoint: Endpoint) -> NodeInterface:
         """A node's interface, with the same connection as in `check_cluster`."""
         dialer = await read_dialer(access)
-        via = endpoint.host
-        if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
-            via = self._host_addresses.get(endpoint.host) or next(
-                iter((await self._choose_resolver(access).lookup(endpoint.host, is_in_use=True)).addresses),
-                endpoint.host,
-            )
+        is_direct = f"{endpoint.host}:{endpoint.port}" in dialer.routes or is_ip(endpoint.host)
+        via = endpoint.host if is_direct else self._host_addresses.get(endpoint.host)
+        if not via:
+            lookup = await self._choose_resolver(access).lookup(endpoint.host, is_in_use=True)
+            via = next(iter(lookup.addresses), endpoint.host)
         target = Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets)
         pem = (await read_ca_certificates(access, (endpoint,))).get(endpoint.id)
         token = (await read_tokens(access, (endpoint,))).get(endpoint.id)
@@ -429,10 +430,8 @@ class LiveReachability:
         repeated_probes = self._checks.asked_again(self._network)
         nodes = tuple(endpoint for endpoint in step.endpoints if endpoint.probe in repeated_probes)
         if nodes:
-            questions = self._checks.nodes(self._network, True, True)
-            async for result in self._check_endpoints(
-                access, replace(step, endpoints=nodes), gateway, retry, questions, self._checks.probes
-            ):
+            step, questions = replace(step, endpoints=nodes), self._checks.nodes(self._network, True, True)
+            async for result in self._check_endpoints(access, step, gateway, retry, questions, self._checks.probes):
                 if result.id == "protocol" or result.id.startswith("ledger-"):
                     yield result
 
@@ -469,23 +468,19 @@ class LiveReachability:
 
     async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
         """Resolve these names in a pod in `namespace`."""
+        return await self._run_probe(access, [HostQuestion(name) for name in names], namespace)
+
+    async def _run_probe(
+        self, access: ConnectedCluster, questions: list[HostQuestion], namespace: str = ""
+    ) -> PodReport:
         place = place_in(self._network, access.name)
         if place is None or not self._network.probe.pods:
-            return PodReport(access.name, problem=Problem(_NO_PODS))
-        questions = [HostQuestion(name) for name in names]
-        inside = replace(place, namespace=namespace)
-        return await run_probe(access, self._network, inside, questions, patience=self._network.probe.timeout)
-
-    async def _run_probe(self, access: ConnectedCluster, questions: list[HostQuestion]) -> PodReport:
-        if not self._network.probe.pods:
-            return PodReport(access.name, problem=Problem(_NO_PODS))
-        place = place_in(self._network, access.name)
-        if place is None:
-            return PodReport(access.name, problem=Problem("none of your organizations is in this cluster"))
-        if not questions:
-            return PodReport(
-                access.name, namespace=place.namespace, problem=Problem("none of the network's host names resolves")
-            )
+            reason = "none of your organizations is in this cluster" if self._network.probe.pods else _NO_PODS
+            return PodReport(access.name, problem=Problem(reason))
+        if not questions and not namespace:
+            problem = Problem("none of the network's host names resolves")
+            return PodReport(access.name, namespace=place.namespace, problem=problem)
+        place = replace(place, namespace=namespace or place.namespace)
         return await run_probe(access, self._network, place, questions, patience=self._network.probe.timeout)
 
     async def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:

@@ -7,13 +7,12 @@ from functools import partial
 
 from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
+from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.fabric.health import node_figures
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
-from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates
-from bevel_tui.platforms.fabric.health.probes import fabric_ca, fabric_grpc, fabric_operations
+from bevel_tui.platforms.fabric.health.node_figures import read_page, read_requests
+from bevel_tui.platforms.fabric.health.probes import fabric_operations, probe_ca, probe_grpc
 from bevel_tui.platforms.fabric.health.relay import describe_relay
-from bevel_tui.platforms.fabric.health.request_counts import read_requests
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.platforms.fabric.names import chaincodes, channels, split_by_channel
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
@@ -21,26 +20,21 @@ from bevel_tui.reachability.ledger_questions import ProtocolProbe
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
 
 OPERATIONS = "fabric-operations"
 
 
-async def _probe_operations(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    return await fabric_operations(target, endpoint.unused_parts)
+async def _probe_operations(endpoint: Endpoint, target: Target, trust: Trust | None, pause: float = 1.0) -> ProbeResult:
+    return await fabric_operations(target, endpoint.unused_parts, pause)
 
 
-async def _probe_operations_quickly(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    return await fabric_operations(target, endpoint.unused_parts, pause=0.0)
+async def _check_certificates(network: Network, pods: PodRunner) -> list[CheckResult]:
+    from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates  # only `close` needs it
 
-
-async def _probe_ca(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    return await fabric_ca(target, trust)
-
-
-async def _probe_grpc(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    return await fabric_grpc(target, trust)
+    return await check_certificates(network, pods)
 
 
 def _failed_components(answer: str) -> list[str]:
@@ -52,9 +46,9 @@ def _failed_components(answer: str) -> list[str]:
         status = health["status"]
     except (ValueError, TypeError, KeyError, AttributeError, RecursionError):
         return [answer[:100]]
-    return [component for component in failed if component != "docker"] or (
-        [] if failed or status == "OK" else [str(status)]
-    )
+    if failed or status == "OK":
+        return [component for component in failed if component != "docker"]
+    return [str(status)]
 
 
 def _judge_health(component: str, answer: str) -> AnswerVerdict | None:
@@ -70,7 +64,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
     return NodeMetrics(
         port=9443,
         roles=frozenset({"peer", "orderer"}),
-        read_page=node_figures.read_page,
+        read_page=read_page,
         read_requests=partial(read_requests, [(one.channel or "", one.name) for one in definitions]),
         list_channels=partial(_list_channels, network),
         foreign_contracts=frozenset(one.name for one in definitions if one.external and one.external.address),
@@ -89,12 +83,12 @@ POD_PROBES = {OPERATIONS: PodProbe("healthz", _judge_health)}
 CHECKS = Checks(
     probes={
         OPERATIONS: ProtocolProbe(_probe_operations),
-        "fabric-ca": ProtocolProbe(_probe_ca),
-        "fabric-grpc": ProtocolProbe(_probe_grpc, ("h2",)),
+        "fabric-ca": ProtocolProbe(probe_ca),
+        "fabric-grpc": ProtocolProbe(probe_grpc, ("h2",)),
     },
     pod_probes=lambda network: POD_PROBES,
     asked_again=lambda network: frozenset({OPERATIONS}),
-    preliminary_probes={OPERATIONS: ProtocolProbe(_probe_operations_quickly)},
+    preliminary_probes={OPERATIONS: ProtocolProbe(partial(_probe_operations, pause=0.0))},
     is_synchronized=is_synchronized,
     compare=(compare_nodes,),
     common=describe_channels,
@@ -102,5 +96,5 @@ CHECKS = Checks(
     pod_transaction=prove,
     exposure_probes={OPERATIONS: probe_log_level},
     find_exposures=find_exposures,
-    after_closing=check_certificates,
+    after_closing=_check_certificates,
 )

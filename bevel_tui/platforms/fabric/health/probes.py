@@ -16,6 +16,7 @@ from bevel_tui.reachability.protocols.http import as_json, http, must_be_served,
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, secured
 from bevel_tui.reachability.protocols.tls import Trust, context, wrong_certificate_error
 from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.steps import Endpoint
 
 
 async def fabric_operations(target: Target, unused_parts: Collection[str] = (), pause: float = 1.0) -> ProbeResult:
@@ -67,7 +68,7 @@ def _read_reasons(checks: object) -> dict[str, object]:
     return {str(check.get("component")): check.get("reason") for check in checks if isinstance(check, dict)}
 
 
-async def fabric_ca(target: Target, trust: Trust | None) -> ProbeResult:
+async def probe_ca(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     """GET /cainfo of a Fabric CA, with verified TLS."""
     phases: dict[str, float] = {}
     response = await http(target, trust, True, phases, path="/cainfo")
@@ -78,14 +79,11 @@ async def fabric_ca(target: Target, trust: Trust | None) -> ProbeResult:
         summary = f"the /cainfo response is not from a Fabric CA: HTTP {response.status}"
         raise ProbeError("answer", summary, evidence=quote_response(response, target), phases=phases)
     version = result.get("Version", "unknown")
-    return ProbeResult(
-        f"the CA is responding as {name or 'unnamed'}",
-        (*target.route, f"CAName {name or '(empty)'}, version {version}"),
-        phases,
-    )
+    evidence = (*target.route, f"CAName {name or '(empty)'}, version {version}")
+    return ProbeResult(f"the CA is responding as {name or 'unnamed'}", evidence, phases)
 
 
-async def fabric_grpc(target: Target, trust: Trust | None) -> ProbeResult:
+async def probe_grpc(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     """TLS with ALPN h2, which gRPC clients require, and the gRPC health call. If the component does not support that
     call, HTTP/2 is sufficient, because further requests need a client certificate."""
     phases: dict[str, float] = {}
@@ -94,28 +92,19 @@ async def fabric_grpc(target: Target, trust: Trust | None) -> ProbeResult:
             protocol = streams[1].get_extra_info("ssl_object").selected_alpn_protocol()
             if protocol != "h2":
                 summary = "the TLS server does not offer HTTP/2 (ALPN h2), which gRPC needs"
-                raise ProbeError(
-                    "answer", summary, evidence=(*target.route, f"ALPN {protocol or 'none'}"), phases=phases
-                )
+                evidence = (*target.route, f"ALPN {protocol or 'none'}")
+                raise ProbeError("answer", summary, evidence=evidence, phases=phases)
             health_answer = await health(streams, target, phases)
     except ssl.SSLCertVerificationError as error:
         raise await wrong_certificate_error(target, error, phases) from error
-    except ssl.SSLError as error:
-        if "CERTIFICATE_REQUIRED" not in str(error.reason):
-            raise ProbeError(
-                "closed", "the component closed the connection after the handshake", phases=phases
-            ) from error
-        return ProbeResult(
-            "the component offers gRPC to clients that present a certificate", (*target.route, "ALPN h2"), phases
-        )
     except OSError as error:
+        if isinstance(error, ssl.SSLError) and "CERTIFICATE_REQUIRED" in str(error.reason):
+            summary = "the component offers gRPC to clients that present a certificate"
+            return ProbeResult(summary, (*target.route, "ALPN h2"), phases)
         raise ProbeError("closed", "the component closed the connection after the handshake", phases=phases) from error
     evidence = (*target.route, "ALPN h2", f"grpc.health.v1: {health_answer.words}")
     if health_answer.serving is False:
         summary = f"the component is responding over gRPC, but reports the status: {health_answer.words}"
         raise ProbeError("answer", summary, evidence=evidence, phases=phases)
-    return ProbeResult(
-        "the component is serving gRPC" if health_answer.serving else "the component is responding over gRPC (HTTP/2)",
-        evidence,
-        phases,
-    )
+    state = "serving gRPC" if health_answer.serving else "responding over gRPC (HTTP/2)"
+    return ProbeResult(f"the component is {state}", evidence, phases)

@@ -88,9 +88,7 @@ def _judge_error(read: RelayedRead, error: GrpcError, refusal: str, *, is_own: b
         return ReadOutcome("unasked" if _ANSWERED in refusal else "silent", refusal)
     if error.status == Status.ABORTED and _NOT_INITIALIZED not in refusal:  # the peer was reached, and has failed
         return ReadOutcome("silent" if read.contract else "unasked", refusal or error.message)
-    if (
-        error.status == Status.UNIMPLEMENTED
-    ):  # the peer's Gateway service is off, so only clients of older SDKs can work
+    if error.status == Status.UNIMPLEMENTED:  # the Gateway service is off, so only clients of older SDKs can work
         return ReadOutcome("unasked", error.message)
     # gossip tells the chaincodes of other organizations only some seconds later
     if read.contract and is_own and _NOT_INSTALLED in error.message:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from functools import partial
 from itertools import chain
 
 from bevel_tui.platforms.common.pod_commands import PodCommand, PodRunner, nothing_sent, report_pod_problem
@@ -98,33 +99,35 @@ def judge(
     details_by_kind: dict[str, list[str]] = {}
     for kind, details in read_reports(lines):
         details_by_kind.setdefault(kind, []).append(details)
+    target = f"chaincode {chaincode.name} in channel {chaincode.channel}"
+    result = partial(CheckResult, id=TRANSACTION, cluster=sender.cluster, target=target)
+    refusal = partial(result, status="failed", code="ledger-refused-transaction")
     if "silent" in details_by_kind:
         endorser, _, reason = details_by_kind["silent"][0].partition(" ")
         name, _, address = endorser.partition("=")
-        return _failed_result(
-            sender,
-            chaincode,
-            "ledger-refused-transaction",
-            f"chaincode {chaincode.name} is not responding at {address}: {reason}",
-            "Check whether the chaincode is running, and whether the peer can reach it.",
-            command=_pods_command(network, next(member for member in members if member.name == name)),
+        member = next(member for member in members if member.name == name)
+        return refusal(
+            summary=f"chaincode {chaincode.name} is not responding at {address}: {reason}",
+            remedy="Check whether the chaincode is running, and whether the peer can reach it.",
+            command=f"{kubectl(network.cluster(member.cluster).context, Chaincodes(network).namespace(member))} get pods",
         )
     if "sent" not in details_by_kind:
         last = lines[-1] if lines else "the pod produced no output"
         callee, _, reason = details_by_kind.get("refused", [f"- {last}"])[0].partition(" ")
-        return _failed_result(
-            sender,
-            chaincode,
-            "ledger-refused-transaction",
-            f"a transaction from {sender.name} was not accepted: {reason}",
-            "Check whether every organization that uses the chaincode has a running peer, and whether the channel has a leader (ledger-channels).",
-            (f"called: {callee}",),
+        return refusal(
+            summary=f"a transaction from {sender.name} was not accepted: {reason}",
+            remedy="Check whether every organization that uses the chaincode has a running peer, and whether the channel has a leader (ledger-channels).",
+            evidence=(f"called: {callee}",),
         )
-    return _judge_readings(details_by_kind["sent"][0], details_by_kind.get("read", ()), chaincode, sender, members)
+    return _judge_readings(details_by_kind["sent"][0], details_by_kind.get("read", ()), result, sender, members)
 
 
 def _judge_readings(
-    sent: str, readings: Sequence[str], chaincode: Chaincode, sender: Organization, members: Sequence[Organization]
+    sent: str,
+    readings: Sequence[str],
+    result: partial[CheckResult],
+    sender: Organization,
+    members: Sequence[Organization],
 ) -> CheckResult:
     call, begun, ended = sent.rsplit(" ", 2)
     transaction, _, callee = call.partition(" ")
@@ -134,18 +137,14 @@ def _judge_readings(
         endorser, block, *more = line.split(" ", 2)
         name, _, address = endorser.partition("=")
         blocks[name] = _block_number(block)
-        evidence.append(
-            f"{name}: {address}: " + (f"block {blocks[name]}" if blocks[name] is not None else " ".join(more))
-        )
-    missing = [member.name for member in members if blocks.get(member.name) is None]
-    if missing:
-        return _failed_result(
-            sender,
-            chaincode,
-            "ledger-lost-transaction",
-            f"a transaction sent in {sender.cluster} could not be read from the peers of {', '.join(missing)}",
-            "Check whether these peers are behind in the channel (ledger-channels). If they are, check their logs for the cause.",
-            tuple(evidence),
+        evidence.append(f"{name}: {address}: " + (f"block {blocks[name]}" if blocks[name] else " ".join(more)))
+    if missing := [member.name for member in members if blocks.get(member.name) is None]:
+        return result(
+            status="failed",
+            code="ledger-lost-transaction",
+            summary=f"a transaction sent in {sender.cluster} could not be read from the peers of {', '.join(missing)}",
+            remedy="Check whether these peers are behind in the channel (ledger-channels). If they are, check their logs for the cause.",
+            evidence=tuple(evidence),
         )
     other_clusters = [member.cluster for member in members if member.cluster != sender.cluster] or [sender.cluster]
     endorsed = " and ".join(member.name for member in members)
@@ -153,14 +152,7 @@ def _judge_readings(
         f"a transaction sent in {sender.cluster} and endorsed by {endorsed} was read in {', '.join(dict.fromkeys(other_clusters))} "
         f"after {float(ended) - float(begun):.1f} s (block {blocks[members[-1].name]})"
     )
-    return CheckResult(
-        id=TRANSACTION,
-        cluster=sender.cluster,
-        target=_describe_target(chaincode),
-        status="ok",
-        summary=summary,
-        evidence=tuple(evidence),
-    )
+    return result(status="ok", summary=summary, evidence=tuple(evidence))
 
 
 def _block_number(block: str) -> int | None:
@@ -171,34 +163,3 @@ def _block_number(block: str) -> int | None:
     except ValueError:
         return None
     return read_number(data, 1, 1) or None  # block 0 holds no call
-
-
-def _failed_result(
-    sender: Organization,
-    chaincode: Chaincode,
-    code: str,
-    summary: str,
-    remedy: str,
-    evidence: tuple[str, ...] = (),
-    command: str | None = None,
-) -> CheckResult:
-    return CheckResult(
-        id=TRANSACTION,
-        cluster=sender.cluster,
-        target=_describe_target(chaincode),
-        status="failed",
-        summary=summary,
-        code=code,
-        evidence=evidence,
-        remedy=remedy,
-        command=command,
-    )
-
-
-def _describe_target(chaincode: Chaincode) -> str:
-    return f"chaincode {chaincode.name} in channel {chaincode.channel}"
-
-
-def _pods_command(network: Network, member: Organization) -> str:
-    context = network.cluster(member.cluster).context
-    return f"{kubectl(context, Chaincodes(network).namespace(member))} get pods"
