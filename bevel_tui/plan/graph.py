@@ -13,21 +13,19 @@ import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
+from operator import attrgetter
 
 from bevel_tui.plan import masked_json
 from bevel_tui.records.steps import Endpoint, Step
 
 #: sort key for steps that are ready at the same time
 Rank = Callable[[Step], str | int]
+#: does not depend on the order in which the steps were declared
+_BY_ID: Rank = attrgetter("id")
 
 
 class PlanError(Exception):
     """The steps do not form a valid graph, because of a bug in a platform or gateway module."""
-
-
-def by_id(step: Step) -> str:
-    """Return a rank that does not depend on the order in which the steps were declared."""
-    return step.id
 
 
 def index_steps(steps: Iterable[Step]) -> dict[str, Step]:
@@ -53,8 +51,9 @@ def dependants_of(table: Mapping[str, Step]) -> dict[str, list[str]]:
     return dependants
 
 
-def sort_steps(steps: Iterable[Step], rank: Rank = by_id) -> tuple[Step, ...]:
+def sort_steps(steps: Iterable[Step], rank: Rank = _BY_ID) -> tuple[Step, ...]:
     """Return the steps in an order in which each follows all steps that it needs. Steps with a lower rank come first.
+
 
     Raises PlanError for a cycle (and names it), a duplicate id, or a need that refers to no step.
     """
@@ -89,19 +88,16 @@ def _find_cycle(table: Mapping[str, Step], waiting: Mapping[str, int]) -> list[s
     return [*path[positions[name] :], name]
 
 
-def longest_path(steps: Sequence[Step], durations: Mapping[str, float] | None = None) -> tuple[str, ...]:
-    """Return the ids along the path that takes the longest time. `steps` must be ordered.
+def longest_path(steps: Sequence[Step]) -> tuple[str, ...]:
+    """Return the ids along the path with the largest sum of estimates. `steps` must be ordered.
 
-    Times are in seconds: the `estimate` of each step, or its time in `durations` (for the critical path of an actual
-    run). Among paths of equal length, the one with the smallest last id is used, then the one with the smallest
-    previous ids.
+    Among paths of equal length, the one with the smallest last id is used, then the one with the smallest previous ids.
     """
     length: dict[str, float] = {}
     previous: dict[str, str | None] = {}
     for step in steps:
         slowest_need = min(step.needs, key=lambda need: (-length[need], need), default=None)
-        duration = step.estimate if durations is None else durations.get(step.id, 0.0)
-        length[step.id] = duration + (length[slowest_need] if slowest_need is not None else 0.0)
+        length[step.id] = step.estimate + (length[slowest_need] if slowest_need is not None else 0.0)
         previous[step.id] = slowest_need
     path: list[str] = []
     current = min(length, key=lambda name: (-length[name], name), default=None)
@@ -136,10 +132,6 @@ class Plan:
         return {step.id: step for step in self.steps}
 
     @cached_property
-    def _dependants(self) -> dict[str, list[str]]:
-        return dependants_of(self._table)
-
-    @cached_property
     def _critical_path(self) -> tuple[str, ...]:
         return longest_path(self.steps)
 
@@ -154,7 +146,7 @@ class Plan:
 
     def dependants(self, name: str) -> tuple[str, ...]:
         """Return the ids of the steps that directly need this step, sorted. Raises KeyError."""
-        return tuple(sorted(self._dependants[name]))
+        return tuple(sorted(dependants_of(self._table)[name]))
 
     def critical_path(self) -> tuple[str, ...]:
         """Return the ids along the path with the longest estimated time, first to last."""

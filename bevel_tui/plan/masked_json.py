@@ -45,11 +45,6 @@ NOT_SECRET_KEY = re.compile(
 )
 
 
-def reference(value: SecretValue) -> str:
-    """Return the displayed form of a secret reference."""
-    return f"<env:{value.env}>" if value.env else f"<file:{value.file}>"
-
-
 def masked(value: object, key: str = "", cache: MaskedTrees | None = None) -> Any:
     """Return a tree of values as JSON.
 
@@ -61,7 +56,7 @@ def masked(value: object, key: str = "", cache: MaskedTrees | None = None) -> An
     if isinstance(value, list | tuple):
         return [masked(item, key, cache) for item in value]
     if isinstance(value, SecretValue):
-        return reference(value)
+        return f"<env:{value.env}>" if value.env else f"<file:{value.file}>"
     if isinstance(value, ClusterFact):
         return f"<{str(value).strip('{}')}>"
     if isinstance(value, ObjectValue):
@@ -131,7 +126,6 @@ def _convert_refs(refs: Iterable[ObjectRef]) -> list[dict[str, object]]:
 
 
 def _convert_recorded(item: Recorded) -> dict[str, object]:
-    """Return the place where a ledger records an address."""
     return {**object_ref(item.ref), "key": item.key, "entry": item.name, "address_at": item.address_at}
 
 
@@ -162,12 +156,8 @@ def step(item: Step, cache: MaskedTrees | None = None) -> dict[str, object]:
 
 
 def _convert_need(item: StepNeed) -> dict[str, object]:
-    """Return the condition on another step that a step waits for."""
-    return {
-        "step": item.step,
-        "until": item.until,
-        **_if_set(objects=_convert_refs(item.objects), names=list(item.names)),
-    }
+    parts = _if_set(objects=_convert_refs(item.objects), names=list(item.names))
+    return {"step": item.step, "until": item.until, **parts}
 
 
 def _convert_detail(item: Step) -> dict[str, object]:

@@ -9,12 +9,13 @@ from __future__ import annotations
 import base64
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Any
 
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.steps import ObjectRef, ObjectValue, find_placeholders
+from bevel_tui.records.trees import map_leaves
 
 
 def put_object_values(tree: object, get: Callable[[ObjectRef], Object | None]) -> Any:
@@ -25,17 +26,7 @@ def put_object_values(tree: object, get: Callable[[ObjectRef], Object | None]) -
     references = tuple(dict.fromkeys(find_placeholders(tree, ObjectValue)))
     objects = {ref: get(ref) for ref in dict.fromkeys(value.ref for value in references)}
     texts = {value: value.form.replace("{}", read_value(value, objects[value.ref])) for value in references}
-
-    def put(node: object) -> object:
-        if isinstance(node, ObjectValue):
-            return texts[node]
-        if isinstance(node, Mapping):
-            return {key: put(item) for key, item in node.items()}
-        if isinstance(node, list | tuple):
-            return [put(item) for item in node]
-        return node
-
-    return put(tree) if references else tree
+    return map_leaves(tree, lambda leaf: texts[leaf] if isinstance(leaf, ObjectValue) else leaf) if references else tree
 
 
 def read_value(value: ObjectValue, obj: Object | None) -> str:

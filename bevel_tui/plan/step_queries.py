@@ -8,7 +8,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import releases
-from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef, ReleaseStep, Step
 
 #: by the id of a step, the steps that it waits for
 Needs = Mapping[str, tuple[str, ...]]
@@ -28,6 +28,16 @@ def list_rendered(step: ReleaseStep, *kinds: str, with_hooks: bool = True) -> li
     """Return the objects that a release's chart renders: all, or those of these kinds."""
     items = step.expects if with_hooks else [item for item in step.expects if not item.hook]
     return [item.ref for item in items if not kinds or item.ref.kind in kinds]
+
+
+def find_gateway(steps: Iterable[Step], cluster: str) -> AddressStep | None:
+    """Return the first step that has the address of a cluster's gateway. None if the cluster has no gateway."""
+    return next((step for step in steps if isinstance(step, AddressStep) and step.cluster == cluster), None)
+
+
+def get_gateway_of(steps: Iterable[Step], step: DnsStep) -> AddressStep:
+    """Return the step with the address to which a domain must resolve."""
+    return next(other for other in steps if isinstance(other, AddressStep) and other.id == step.address_step)
 
 
 def map_needs(steps: Iterable[Step]) -> Needs:
@@ -74,3 +84,17 @@ def list_founder_ids(network: Network, role: str) -> set[str]:
     first = founder(network)
     names = (release.name for release in releases(network, first) if release.role == role)
     return {release_id(first.cluster, namespace_of(network, first), name) for name in names}
+
+
+def find_producer(steps: Iterable[Step], source: ObjectRef, cluster: str) -> ReleaseStep | None:
+    """Return the release that creates an object."""
+    for step in select_releases(steps):
+        if step.cluster == cluster and source in (*list_rendered(step), *(product.ref for product in step.produces)):
+            return step
+    return None
+
+
+def list_private_keys(steps: Iterable[Step], source: ObjectRef, cluster: str) -> tuple[str, ...]:
+    """Return the data keys of an object that the steps declare private."""
+    products = (product for step in select_releases(steps) if step.cluster == cluster for product in step.produces)
+    return tuple(key for product in products if product.ref == source for key in product.private)

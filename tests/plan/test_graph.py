@@ -81,18 +81,6 @@ def brute_force_of(table: dict[str, Step], name: str) -> float:
     return table[name].estimate + max((brute_force_of(table, need) for need in table[name].needs), default=0)
 
 
-@given(graphs(), st.randoms(use_true_random=False))
-def test_critical_path_uses_measured_durations(steps: list[Step], rng: random.Random) -> None:
-    durations = {s.id: float(rng.randint(0, 9)) for s in steps}
-    path = longest_path(sort_steps(steps), durations)
-    timed = [step(s.id, *s.needs, estimate=durations[s.id]) for s in steps]
-    assert sum(durations[name] for name in path) == brute_force(timed)
-
-
-def test_a_step_that_did_not_run_counts_nothing() -> None:
-    assert longest_path(sort_steps([step("a"), step("b", "a"), step("c")]), {"c": 2.0}) == ("c",)
-
-
 def test_no_steps_no_path() -> None:
     assert longest_path(()) == ()
 

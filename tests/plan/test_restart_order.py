@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -45,7 +46,7 @@ def propose_change(before, after):
 def describe_restarts(proposal):
     """The sentence for each role, if the deployment upgrades every release."""
     upgrade = Decision("upgrade", "", records=(SimpleNamespace(status="deployed", digest="old"),), digest="new")
-    effects = list_step_effects(proposal, {step.id: upgrade for step in proposal.plan.steps})
+    effects = list_step_effects(replace(proposal, decisions={step.id: upgrade for step in proposal.plan.steps}), {})
     return {effect.subject: effect.reason for effect in effects if effect.code == "nodes-restart"}
 
 

@@ -1,20 +1,23 @@
 """Domains that contain the address of their gateway (`clusters[].domain: auto`).
 
 The ledger keeps its host names for ever, so they are decided once: a domain that the network's record has stays. For a
-new cluster, the present address of the gateway gives the domain.
+new cluster, the present address of the gateway gives the domain. A deployment installs a missing gateway before all else.
 """
 
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Sequence
+from dataclasses import replace
 from ipaddress import IPv4Address
 from typing import NoReturn
 
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.gateway_service import find_gateway_service
 from bevel_tui.plan.running.running import Running, pair_each
+from bevel_tui.plan.step_queries import add_needed_ids, map_needs
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.reachability.gateway_addresses import (
     UNPUBLISHABLE_REMEDY,
@@ -24,7 +27,7 @@ from bevel_tui.reachability.gateway_addresses import (
 )
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.steps import AddressStep, DnsStep
+from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.records.text import address_names
 
 _OWN_DOMAIN = "Alternatively, set your own domain for the cluster in the preset: clusters[].domain."
@@ -49,7 +52,7 @@ def decide_domains(
         network = use_recorded_domains(network, (past.founding, past.applied), allowed)
     with_domain = {step.cluster for step in plan.steps if isinstance(step, DnsStep)} & running.clusters.keys()
     undecided = {name for name in with_domain if address_names.is_placeholder(network.cluster(name).domain)}
-    gateways = [step for step in plan.steps if isinstance(step, AddressStep) and step.cluster in undecided]
+    gateways = _list_gateways(plan.steps, undecided)
     domains = {}
     for step, service in pair_each(lambda step: find_gateway_service(running, step), gateways):
         if service is not None and (addresses := balancer_addresses(service)):
@@ -126,3 +129,27 @@ def require_domains(network: Network, plan: Plan) -> None:
             f"Network {network.name} has no host names yet: the gateway in cluster {', '.join(undecided)} has no address.",
             remedy="Deploy the network: bevel-tui deploy --preset FILE. The names are then derived from the gateways' addresses.",
         )
+
+
+def select_gateway_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> tuple[Step, ...]:
+    """Return the steps that give the gateways of these clusters an address."""
+    needed_ids = add_needed_ids(map_needs(steps), (step.id for step in _list_gateways(steps, clusters)))
+    return tuple(step for step in steps if step.id in needed_ids)
+
+
+def judge_missing_addresses(proposal: Proposal) -> Proposal:
+    """Reject the proposal unless this operator installs every gateway whose address is missing."""
+    gateways = _list_gateways(proposal.plan.steps, find_undecided(proposal.plan))
+    foreign = [step.cluster for step in gateways if not step.managed]
+    if not foreign:
+        return proposal
+    error = BevelError(
+        Code.GATEWAY_ADDRESS,
+        f"Another operator installs the gateway in cluster {', '.join(foreign)}, so its address is unknown here.",
+        remedy="Agree on a domain for each cluster, and set it in every operator's preset: clusters[].domain.",
+    )
+    return replace(proposal, rejection=error)
+
+
+def _list_gateways(steps: Iterable[Step], clusters: Container[str]) -> list[AddressStep]:
+    return [step for step in steps if isinstance(step, AddressStep) and step.cluster in clusters]

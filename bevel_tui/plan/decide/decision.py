@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.plan.corrections import AvailableCorrection, group_corrections
 from bevel_tui.plan.decide.repair_table import Repair
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Correction, ObjectRef, ReleaseStep, Step
@@ -45,6 +46,11 @@ class Decision:
 
 
 NOTHING = Decision("none", "it matches the plan")
+
+
+def pair_releases(steps: Iterable[Step], decisions: Mapping[str, Decision]) -> list[tuple[ReleaseStep, Decision]]:
+    """Return the decided releases among the steps, each with its decision."""
+    return [(step, decisions[step.id]) for step in select_releases(steps) if step.id in decisions]
 
 
 def list_available_corrections(decisions: Mapping[str, Decision]) -> tuple[AvailableCorrection, ...]:

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import replace
 
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.plan.step_queries import list_rendered, locate_release
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.steps import ReleaseStep, Step
 
@@ -38,29 +37,20 @@ def list_moved(effects: Iterable[Effect]) -> set[str]:
     return {effect.name for effect in effects if effect.kind == "move"}
 
 
-def describe_deletion(step: Step, staying: Collection[str]) -> Effect:
-    """Return the deletion of a step's data. The proposed consent allows no more than necessary.
+def describe_deletions(steps: Sequence[Step], staying: Collection[str] = ()) -> list[Effect]:
+    """Return the deletion of each step's data. The proposed consent allows no more than necessary.
 
     That is the organization, unless it is among the `staying` ones, which only lose some releases.
     """
-    subject = permission = step.id.removeprefix(PREFIX)
-    if isinstance(step, ReleaseStep):
-        subject, permission = f"{step.cluster}/{step.namespace}/{step.release}", step.release
-    if step.organization is not None and step.organization not in staying:
-        permission = step.organization
-    return Effect(action="delete-data", subject=subject, steps=(step.id,), consents=names_of(step), name=permission)
-
-
-def describe_deletions(steps: Sequence[Step], staying: Collection[str] = ()) -> list[Effect]:
-    """Return the deletion of each step's data. `staying` as in `describe_deletion`."""
     deletions = []
     for step in steps:
-        deletion = describe_deletion(step, staying)
-        if (node := _find_node_of_keys(step, steps)) is not None:
-            deletion = replace(
-                deletion, name=describe_deletion(node, staying).name, consents=deletion.consents | names_of(node)
-            )
-        deletions.append(deletion)
+        node = _find_node_of_keys(step, steps) or step
+        subject = "/".join(locate_release(step)) if isinstance(step, ReleaseStep) else step.id.removeprefix(PREFIX)
+        name = node.release if isinstance(node, ReleaseStep) else node.id.removeprefix(PREFIX)
+        if node.organization is not None and node.organization not in staying:
+            name = node.organization
+        consents = names_of(step) | names_of(node)
+        deletions.append(Effect(action="delete-data", subject=subject, steps=(step.id,), consents=consents, name=name))
     return deletions
 
 

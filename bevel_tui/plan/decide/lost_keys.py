@@ -186,15 +186,12 @@ def _offer_rejoining(loss: Effect, listed_nodes: Iterable[tuple[str, str]], spar
 def _find_listed_nodes(network: Network) -> set[tuple[str, str]]:
     """Return the nodes that the ledger lists by name, each with its organization."""
     listed_roles = platform(network.platform.type).listed_roles
-    return {
-        (organization.name, release.name) for organization, release in nodes(network) if release.role in listed_roles
-    }
+    return {(owner.name, release.name) for owner, release in nodes(network) if release.role in listed_roles}
 
 
 def _examine_organization(
     proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
-    """Return what the organization has lost."""
     if not has_keys(proposal.namespace_of(organization), organization.name, steps):
         return [_describe_total_loss(proposal, past, organization)]
     makes_genesis = organization.name == founder(past.founding).name and list_founder_ids(past.founding, "genesis")
@@ -338,7 +335,8 @@ def _recall_secrets(proposal: Proposal, organization: Organization) -> set[str]:
     """Return the Secrets of the present plan that an organization's fingerprint proves to have existed."""
     running = proposal.running
     steps = [step for step in proposal.plan.steps if step.organization == organization.name]
-    planned = _list_created_names(steps)
+    planned = {product.ref.name for step in select_releases(steps) for product in step.produces}
+    planned |= {step.name for step in steps if isinstance(step, KeysStep)}
     if not running.has_records:
         return planned & set().union(*map(fingerprints.list_secrets, _list_claim_marks(proposal, organization)))
     recorded = stored_records.recall_fingerprints(running.records).get(organization.name, {})
@@ -346,11 +344,6 @@ def _recall_secrets(proposal: Proposal, organization: Organization) -> set[str]:
     if proven:  # a fingerprint has no passwords, but keys are written after theirs
         proven |= {step.name for step in steps if isinstance(step, PasswordsStep) and step.protects_keys}
     return proven
-
-
-def _list_created_names(steps: Sequence[Step]) -> set[str]:
-    products = {product.ref.name for step in select_releases(steps) for product in step.produces}
-    return products | {step.name for step in steps if isinstance(step, KeysStep)}
 
 
 def has_keys(namespace: RunningNamespace, organization: str, steps: Iterable[Step]) -> bool:
@@ -458,7 +451,7 @@ def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
 def is_deployed(running: Running, steps: Iterable[Step]) -> bool:
     """Whether all of these ledger releases are deployed, as far as this operator manages them."""
     ledger = [step for step in select_releases(steps) if step.origin == "ledger"]
-    histories = apply_to_each(running.revisions, [s for s in ledger if s.managed and s.cluster in running.clusters])
+    histories = apply_to_each(running.revisions, filter(running.is_own, ledger))
     return bool(histories) and all(map(_is_deployed, histories))
 
 
@@ -504,8 +497,7 @@ def has_unrecorded_bevel_defaults(network: Network, running: Running) -> bool:
 
 def _lacks_marked_keys(proposal: Proposal, organization: Organization) -> bool:
     """Whether a Secret is missing with which the organization's volumes were written."""
-    present = proposal.namespace_of(organization).secret_names
-    return bool(_recall_secrets(proposal, organization) - present)
+    return not proposal.namespace_of(organization).secret_names.issuperset(_recall_secrets(proposal, organization))
 
 
 def _list_claim_marks(proposal: Proposal, organization: Organization) -> list[fingerprints.Fingerprint]:

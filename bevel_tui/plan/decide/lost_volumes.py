@@ -142,7 +142,7 @@ def _list_installed(
     """Return the steps that have a release whose status is not `ignored`. Those of other operators count as installed."""
 
     def is_installed(step: ReleaseStep) -> bool:
-        if not step.managed or step.cluster not in proposal.running.clusters:
+        if not proposal.running.is_own(step):
             return True
         revisions = proposal.running.revisions(step)
         return bool(revisions) and revisions[-1].status not in ignored
@@ -184,7 +184,7 @@ def _has_same_genesis(proposal: Proposal, validator: ReleaseStep, other_nodes: I
         return adoption.shared(AdoptedNamespace(cluster=cluster, namespace=namespace, releases=(), config_maps=maps))
 
     own_genesis, readable = find_genesis(validator.cluster, str(validator.namespace)), []
-    for place in {(s.cluster, str(s.namespace)) for s in other_nodes if s.managed and s.cluster in running.clusters}:
+    for place in {(s.cluster, str(s.namespace)) for s in other_nodes if running.is_own(s)}:
         with contextlib.suppress(BevelError):
             readable.append(find_genesis(*place))
     return bool(own_genesis) and (not readable or not own_genesis.isdisjoint(frozenset().union(*readable)))

@@ -8,10 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
 
 from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order, step_object
-from bevel_tui.plan.step_queries import add_needed_ids, locate_release
+from bevel_tui.plan.step_queries import add_needed_ids, list_rendered, locate_release
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
@@ -44,24 +43,28 @@ def find_removal_steps(
     If `anew` is None, all organizations are rebuilt because the ledger gets a new genesis. Gateways stay. `nodes` are the
     ids of single steps that are rebuilt.
     """
-    is_rebuilt = partial(_is_rebuilt, anew, nodes)
+
+    def is_rebuilt(step: Step) -> bool:
+        return step.id in nodes or (step.organization is not None and (anew is None or step.organization in anew))
+
     planned = set(map(_identity_of, new))
     obsolete = [step for step in removal_order(old) if _identity_of(step) not in planned or is_rebuilt(step)]
     if not obsolete:
         return RemovalSteps()
     urgent = [*filter(is_rebuilt, obsolete), *_select_displaced(obsolete, new)]
     early, late = _split_removals(obsolete, urgent, removal_needs(old))
-    return RemovalSteps(early, late, frozenset(_all_objects(step for step in new if not is_rebuilt(step))))
+    return RemovalSteps(early, late, frozenset(_list_objects(step for step in new if not is_rebuilt(step))))
 
 
 def _select_displaced(obsolete: Iterable[Step], new: Sequence[Step]) -> Iterator[Step]:
     """Yield the obsolete steps whose place a new step takes."""
-    new_objects = set(_all_objects(new))
+    new_objects = set(_list_objects(new))
     used_clusters = {step.cluster for step in new if step.organization is None}
     for step in obsolete:
         # external-dns must remove the record while its controller still manages the old domain
         is_withdrawn = isinstance(step, DnsStep) and step.mode == "external-dns" and step.cluster in used_clusters
-        if is_withdrawn or not new_objects.isdisjoint(_rendered_objects(step)):
+        rendered = list_rendered(step) if isinstance(step, ReleaseStep) else ()
+        if is_withdrawn or any((step.cluster, ref) in new_objects for ref in rendered):
             yield step
 
 
@@ -92,12 +95,6 @@ def list_added_steps(old: Sequence[Step], new: Sequence[Step]) -> list[Step]:
     return added
 
 
-def _is_rebuilt(organizations: Collection[str] | None, nodes: Collection[str], step: Step) -> bool:
-    if step.id in nodes:
-        return True
-    return step.organization is not None and (organizations is None or step.organization in organizations)
-
-
 def _identity_of(step: Step) -> tuple[str, ...]:
     """Return the identity of a step across two plans: cluster, namespace and name of a release; the id of other steps."""
     if isinstance(step, ReleaseStep):
@@ -110,18 +107,12 @@ def _identity_of(step: Step) -> tuple[str, ...]:
     return ("step", step.id)
 
 
-def _rendered_objects(step: Step) -> Iterable[tuple[str, ObjectRef]]:
-    if isinstance(step, ReleaseStep):
-        yield from ((step.cluster, item.ref) for item in step.expects)
-
-
-def _all_objects(steps: Iterable[Step]) -> Iterable[tuple[str, ObjectRef]]:
+def _list_objects(steps: Iterable[Step]) -> Iterator[tuple[str, ObjectRef]]:
     for step in steps:
-        yield from _rendered_objects(step)
         if isinstance(step, ReleaseStep):
+            yield from ((step.cluster, item.ref) for item in step.expects)
             yield from ((step.cluster, product.ref) for product in step.produces)
-        ref = step_object(step)
-        if ref is not None:
-            yield cluster_of(step), ref
-        if isinstance(step, NamespaceStep):
+        elif isinstance(step, NamespaceStep):
             yield step.cluster, ObjectRef("v1", "Namespace", str(step.namespace))
+        elif (ref := step_object(step)) is not None:
+            yield cluster_of(step), ref

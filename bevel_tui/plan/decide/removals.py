@@ -10,19 +10,19 @@ from collections.abc import Collection, Container, Iterable, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide import destructive_changes, gateway_users, network_state
-from bevel_tui.plan.decide.destructive_changes import list_moved
+from bevel_tui.plan.decide import gateway_users, network_state
+from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, describe_deletions, is_harmless, list_moved
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_order, step_object
 from bevel_tui.plan.running.questions import HasDnsRecords
 from bevel_tui.plan.running.running import Forbidden, apply_to_each, select_each
-from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
+from bevel_tui.plan.step_queries import find_gateway, list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
 
 def records_id(cluster: str) -> str:
@@ -47,7 +47,7 @@ def _is_present(proposal: Proposal, step: Step, *, purge: bool) -> bool:
     if isinstance(step, ReleaseStep):
         return bool(revisions := running.revisions(step)) and is_removable(proposal, step, revisions)
     if isinstance(step, DnsStep):
-        return running.answer(HasDnsRecords(step.id, step, find_gateway(proposal, cluster), proposal.network))
+        return running.answer(HasDnsRecords(step.id, step, find_gateway(proposal.all_steps, cluster), proposal.network))
     if not purge and (isinstance(step, NamespaceStep) or is_kept_with_data(step)):
         return False
     ref = ObjectRef("v1", "Namespace", str(step.namespace)) if isinstance(step, NamespaceStep) else step_object(step)
@@ -55,16 +55,10 @@ def _is_present(proposal: Proposal, step: Step, *, purge: bool) -> bool:
     return obj is not None and is_ours(obj, running.network)
 
 
-def find_gateway(proposal: Proposal, cluster: str) -> AddressStep | None:
-    """Return the step with the address of a cluster's gateway, from the plan or from the last deployment."""
-    return next((s for s in proposal.all_steps if isinstance(s, AddressStep) and s.cluster == cluster), None)
-
-
 def is_removable(proposal: Proposal, step: ReleaseStep, revisions: Sequence[Record]) -> bool:
     """Whether bevel-tui installed the release with these revisions, or manages it after `adopt`."""
-    former = [
-        other for other in select_releases(proposal.former_steps) if locate_release(other) == locate_release(step)
-    ]
+    place = locate_release(step)
+    former = [other for other in select_releases(proposal.former_steps) if locate_release(other) == place]
     newest, owner = revisions[-1], proposal.shared.owner(step, proposal.running.network)
     if step.origin == "ledger":
         return newest.network == owner or any(each.decided is not None for each in (step, *former))
@@ -79,10 +73,8 @@ def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Eff
     staying = {organization.name for organization in proposal.network.organizations} - moved
     unshared = [step for step in removed if not proposal.shared.used_by(step)]
     effects = []
-    if not destructive_changes.begins_new_ledger(proposal.effects):
-        effects += destructive_changes.describe_deletions(
-            [s for s in unshared if not destructive_changes.is_harmless(s)], staying
-        )
+    if not begins_new_ledger(proposal.effects):
+        effects += describe_deletions([step for step in unshared if not is_harmless(step)], staying)
         for step in unshared:
             if isinstance(step, NamespaceStep):
                 effects += _list_kept_data(proposal, step, removed, staying)
@@ -173,7 +165,7 @@ def _list_kept_data(
     holders: list[Step] = select_each(running.has_data, (step for step in inside if step not in removed))
     if other_claims:
         holders.append(namespace)
-    return [replace(each, steps=(namespace.id,)) for each in destructive_changes.describe_deletions(holders, staying)]
+    return [replace(each, steps=(namespace.id,)) for each in describe_deletions(holders, staying)]
 
 
 def _describe_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Step]) -> Effect | None:

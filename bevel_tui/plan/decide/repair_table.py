@@ -9,38 +9,20 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
-from typing import Literal
+from typing import Literal, get_args
 
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected
 
-Situation = Literal[
-    "absent",
-    "same",
-    "damaged",
-    "different",
-    "foreign",
-    "failed-first",
-    "failed-later",
-    "pending-install",
-    "pending-upgrade",
-    "pending-rollback",
-    "uninstalling",
-    "uninstalled",
-    "superseded",
-    "unknown",
-]
 #: the situations that have the name of Helm's status
-_HELM_STATUSES: tuple[Situation, ...] = (
-    "pending-install",
-    "pending-upgrade",
-    "pending-rollback",
-    "uninstalling",
-    "uninstalled",
-    "superseded",
-)
+_HelmStatus = Literal[
+    "pending-install", "pending-upgrade", "pending-rollback", "uninstalling", "uninstalled", "superseded"
+]
+Situation = Literal[
+    "absent", "same", "damaged", "different", "foreign", "failed-first", "failed-later", "unknown", _HelmStatus
+]
 Hooks = Literal["none", "install", "delete", "both"]
-Word = Literal["unchanged", "install", "upgrade", "adopt", "repair", "refuse"]
+ReleaseAction = Literal["none", "install", "upgrade", "adopt", "repair", "refuse"]
 Forget = Literal["none", "all", "newest"]
 
 #: age in seconds at which another program's pending operation counts as dead (Helm's default timeout is 5 minutes)
@@ -49,23 +31,18 @@ FOREIGN_PENDING = 600.0
 
 @dataclass(frozen=True, slots=True)
 class Repair:
-    """Action for a release. `word` is shown in views, `verb` is Helm's operation.
+    """Action for a release. `verb` is Helm's operation.
 
     `forget` selects the release records to delete first; this changes no object. `uninstall` first removes the objects
     of the release, without hooks. `replaceable` means that ``--allow-destructive`` permits `TAKE_OVER` instead.
     """
 
-    word: Word
+    action: ReleaseAction
     cause: str
     verb: Literal["install", "upgrade"] | None = None
     forget: Forget = "none"
     uninstall: bool = False
     replaceable: bool = False
-
-    @property
-    def action(self) -> Literal["none", "install", "upgrade", "adopt", "repair", "refuse"]:
-        """The action of the release's step (`Decision`)."""
-        return "none" if self.word == "unchanged" else self.word
 
 
 #: a release that another program installed, and that the user permits to replace
@@ -82,14 +59,11 @@ def hooks_of(expects: Iterable[Expected]) -> Hooks:
     return "both" if install and delete else "install" if install else "delete" if delete else "none"
 
 
-def find_situation(
-    records: Sequence[Record], *, digest: str | None, network: str, now: float, damaged: bool = False
-) -> Situation:
-    """Return the state of a release.
+def find_situation(records: Sequence[Record], *, digest: str | None, network: str, now: float) -> Situation:
+    """Return the state of a release, as far as its revisions tell it. Only its objects can show that it is ``damaged``.
 
-    `records` are all its revisions. `digest` is that of the planned installation; None means that it is not known yet,
-    so a deployed release of this network counts as different. `damaged` means that objects are missing or a Job has
-    failed although Helm reports the release as deployed.
+    `digest` is that of the planned installation; None means that it is not known yet, so a deployed release of this
+    network counts as different.
     """
     if not records:
         return "absent"
@@ -100,23 +74,19 @@ def find_situation(
         return _name_unfinished(newest, network, now)
     if newest.network != network or newest.digest is None:
         return "foreign"
-    if newest.digest != digest:
-        return "different"
-    return "damaged" if damaged else "same"
+    return "same" if newest.digest == digest else "different"
 
 
 def _name_unfinished(newest: Record, network: str, now: float) -> Situation:
     is_recent = newest.modified is not None and now - newest.modified < FOREIGN_PENDING
     if newest.status.startswith("pending-") and newest.network != network and is_recent:
         return "unknown"
-    return next((status for status in _HELM_STATUSES if status == newest.status), "unknown")
+    return next((status for status in get_args(_HelmStatus) if status == newest.status), "unknown")
 
-
-_ANY: tuple[Hooks, ...] = ("none", "install", "delete", "both")
 
 _SAME_FOR_ALL: dict[Situation, Repair] = {
     "absent": Repair("install", "it is not installed", "install"),
-    "same": Repair("unchanged", "it is installed as planned"),
+    "same": Repair("none", "it is installed as planned"),
     "damaged": Repair("repair", "it is installed, but objects are missing or a Job has failed", "upgrade"),
     "different": Repair("upgrade", "its chart, values or handed-off files differ from what is installed", "upgrade"),
     "foreign": Repair("refuse", "another program or network installed it"),
@@ -138,7 +108,7 @@ _FAILED_FIRST: dict[Hooks, Repair] = {
 
 #: the whole table: every situation with every combination of hooks
 TABLE: dict[tuple[Situation, Hooks], Repair] = {
-    **{(found, hooks): repair for found, repair in _SAME_FOR_ALL.items() for hooks in _ANY},
+    **{(found, hooks): repair for found, repair in _SAME_FOR_ALL.items() for hooks in get_args(Hooks)},
     **{("failed-first", hooks): repair for hooks, repair in _FAILED_FIRST.items()},
 }
 

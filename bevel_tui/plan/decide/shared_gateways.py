@@ -61,16 +61,14 @@ class OtherNetworks:
     def used_by(self, step: Step) -> str | None:
         """Return another network that needs the objects of this step, or None."""
         for neighbour in self.neighbours.get(cluster_of(step), ()):
-            if not neighbour.readable and isinstance(step, ReleaseStep) and step.origin in EDGE:
+            may_use = not neighbour.readable and _is_shared(step)
+            if may_use or any(_depends_on(other_step, step) for other_step in neighbour.steps):
                 return neighbour.network
-            for other_step in neighbour.steps:
-                if _depends_on(other_step, step):
-                    return neighbour.network
         return None
 
     def owner(self, step: Step, network: str) -> str:
         """Return the network in the label of this step's release: another network if that one still exists."""
-        if not isinstance(step, ReleaseStep) or step.origin not in EDGE:
+        if not _is_shared(step):
             return network
         label_network = self.owners.get((step.cluster, str(step.namespace), step.release))
         names = {neighbour.network for neighbour in self.neighbours.get(step.cluster, ())}
@@ -93,12 +91,16 @@ class OtherNetworks:
         return ports
 
 
+def _is_shared(step: Step) -> TypeGuard[ReleaseStep]:
+    return isinstance(step, ReleaseStep) and step.origin in EDGE
+
+
 def _depends_on(other_step: Step, step: Step) -> bool:
     if isinstance(step, NamespaceStep):
         return other_step.namespace == step.namespace
     if isinstance(step, DnsStep):
         return isinstance(other_step, DnsStep) and other_step.domain == step.domain
-    if not isinstance(step, ReleaseStep) or step.origin not in EDGE:
+    if not _is_shared(step):
         return False
     if isinstance(other_step, ReleaseStep):
         return (other_step.namespace, other_step.release) == (step.namespace, step.release)
@@ -139,10 +141,7 @@ def _with_existing_class(step: Step, shared: OtherNetworks) -> Step:
 
 
 def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
-    if not isinstance(step, ReleaseStep) or step.origin not in EDGE:
-        return step
-    other_releases = _find_other_releases(step, shared)
-    if not other_releases:
+    if not _is_shared(step) or not (other_releases := _find_other_releases(step, shared)):
         return step
     # The owner's chart and values are the basis, so that every network finds the release as planned. Ports and names of all
     # networks are added.
@@ -160,8 +159,8 @@ def _find_other_releases(step: ReleaseStep, shared: OtherNetworks) -> dict[str, 
     return {
         neighbour.network: release_step
         for neighbour in shared.neighbours.get(step.cluster, ())
-        for release_step in neighbour.steps
-        if isinstance(release_step, ReleaseStep) and (release_step.namespace, release_step.release) == place
+        for release_step in select_releases(neighbour.steps)
+        if (release_step.namespace, release_step.release) == place
     }
 
 
@@ -198,14 +197,13 @@ def refuse_shared_domains(steps: Iterable[Step], shared: OtherNetworks) -> None:
     BevelError(GATEWAY_SHARED).
     """
     gateways = _gateways_by_domain(steps)
-    problems = []
-    for cluster, neighbours in shared.neighbours.items():
-        for neighbour in neighbours:
-            for domain, service in _gateways_by_domain(neighbour.steps).items():
-                if gateways.get(domain, service) != service:
-                    problems.append(
-                        f"cluster {cluster}: {domain} already resolves to the gateway of network {neighbour.network}"
-                    )
+    problems = [
+        f"cluster {cluster}: {domain} already resolves to the gateway of network {neighbour.network}"
+        for cluster, neighbours in shared.neighbours.items()
+        for neighbour in neighbours
+        for domain, service in _gateways_by_domain(neighbour.steps).items()
+        if gateways.get(domain, service) != service
+    ]
     if problems:
         raise BevelError(
             Code.GATEWAY_SHARED,

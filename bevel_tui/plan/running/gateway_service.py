@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from bevel_tui.plan.running.running import Running
+from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, announced, list_names
 from bevel_tui.records.objects import Object
-from bevel_tui.records.steps import AddressStep
+from bevel_tui.records.steps import AddressStep, DnsStep
 
 
 def find_gateway_service(running: Running, step: AddressStep) -> Object | None:
@@ -28,3 +29,10 @@ def _read_service(running: Running, step: AddressStep) -> Object | None:
         return gateway.json or None
     addresses = [entry["value"] for entry in gateway.status.parts("addresses")]
     return {"metadata": gateway["metadata"], "spec": {"externalIPs": addresses, "ports": gateway.spec["listeners"]}}
+
+
+def find_missing_names(step: DnsStep, service: Object | None) -> tuple[str, ...]:
+    """Return the names of a domain that the Service does not announce to external-dns."""
+    announced_names = [{name.strip(".") for name in announced(service, annotation)} for annotation in ANNOTATIONS]
+    wanted_names = list_names(step.domain, step.hosts)
+    return tuple(name for name in wanted_names if not all(name in names for names in announced_names))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from functools import partial
 
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.running import volume_marks
@@ -28,8 +29,7 @@ class NodeVolume:
 
 def list_volumes(running: Running, steps: Iterable[Step]) -> list[NodeVolume]:
     """Return the existing volumes of this operator's releases among `steps`."""
-    own_steps = [step for step in select_releases(steps) if step.managed and step.cluster in running.clusters]
-    return collect_each(lambda step: _list_volumes_of(running, step), own_steps)
+    return collect_each(partial(_list_volumes_of, running), filter(running.is_own, select_releases(steps)))
 
 
 def _list_volumes_of(running: Running, step: ReleaseStep) -> list[NodeVolume]:

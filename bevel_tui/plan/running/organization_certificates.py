@@ -54,26 +54,17 @@ class OrganizationCertificates:
     def report(self, state: State, one: EnrolledIdentity, text: str = "") -> Renewal:
         """Report the state of an identity."""
         ends = min(read_expiry(self.new.get((entry.secret, entry.certificate)) or entry.pem) for entry in one.held)
-        return Renewal(
-            state=state,
-            cluster=self.organization.cluster,
-            organization=self.organization.name,
-            name=one.name,
-            role=one.role,
-            ends=ends if state in {"enrolled", "renewed"} else one.ends,
-            text=text,
-        )
+        return self._report(state, one.name, one.role, ends if state in {"enrolled", "renewed"} else one.ends, text)
 
     def report_ca(self, state: State, text: str = "") -> Renewal:
         """Report the state of the CA."""
+        name = self.own.authority(self.network, self.organization)
+        return self._report(state, name, "ca", read_expiry(self.known.ca), text)
+
+    def _report(self, state: State, name: str, role: str, ends: float, text: str) -> Renewal:
+        cluster, organization = self.organization.cluster, self.organization.name
         return Renewal(
-            state=state,
-            cluster=self.organization.cluster,
-            organization=self.organization.name,
-            name=self.own.authority(self.network, self.organization),
-            role="ca",
-            ends=read_expiry(self.known.ca),
-            text=text,
+            state=state, cluster=cluster, organization=organization, name=name, role=role, ends=ends, text=text
         )
 
     def list_reports(self) -> Iterator[Renewal]:

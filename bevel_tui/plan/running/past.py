@@ -55,14 +55,11 @@ def recall_past(network: Network, running: Running) -> Past | None:
 def _read_past(network: Network, applied: Network | None, running: Running) -> Past | None:
     """Take the best source that exists: a founding record, an inventory, a bundle, or the releases of another program."""
     histories = running.records.values()
-    if founding_records := stored_records.select_latest(
-        (stored.founding, stored.founding_backup) for stored in histories
-    ):
+    if founding := stored_records.select_founding(histories):
         try:
             # All clusters get the same data before any change. After an interruption, some have an older version. The
             # missing parts are then determined again, with the same result.
-            inventory = stored_records.select_inventory(histories)
-            return stored_records.parse_founding(founding_records[0], network.name, inventory)
+            return stored_records.parse_founding(founding, network.name, stored_records.select_inventory(histories))
         except stored_records.UNREADABLE as error:
             raise stored_records.describe_unreadable(network.name, error) from None
     if applied is not None:
@@ -109,10 +106,15 @@ def list_other_pasts(running: Running, cluster: str) -> list[PermanentFacts]:
     for name, stored in stored_records.group_records(running.list(cluster, "v1", "ConfigMap", HOME)).items():
         if name != running.network and stored.founding:
             with contextlib.suppress(*stored_records.UNREADABLE):
-                pasts.append(
-                    stored_records.parse_founding(stored.founding, name, stored_records.select_inventory([stored]))
-                )
+                inventory = stored_records.select_inventory([stored])
+                pasts.append(stored_records.parse_founding(stored.founding, name, inventory))
     return pasts
+
+
+def list_genesis_names(network: Network) -> tuple[str, ...]:
+    """Return the names of the ConfigMaps that can hold the genesis."""
+    record = platform(network.platform.type)
+    return (f"{record.name}-genesis", *record.genesis_objects(network))
 
 
 def has_genesis(founding: Network, running: Running) -> bool:
@@ -132,7 +134,7 @@ def has_created_genesis(founding: Network, running: Running) -> bool:
     A release alone proves nothing, because Bevel's Jobs also complete after errors. A platform without a genesis release is
     founded with its first release.
     """
-    first, record = founder(founding), platform(founding.platform.type)
+    first = founder(founding)
     if first.cluster not in running.clusters:
         return True
     namespace = running.namespace(first.cluster, namespace_of(founding, first))
@@ -140,10 +142,7 @@ def has_created_genesis(founding: Network, running: Running) -> bool:
     others = {each.name for each in releases(founding, first) if each.role != "genesis"}
     if is_installed and not others.isdisjoint(namespace.releases):
         return True
-    refs = [
-        ObjectRef("v1", "ConfigMap", name, namespace.name)
-        for name in (f"{record.name}-genesis", *record.genesis_objects(founding))
-    ]
+    refs = [ObjectRef("v1", "ConfigMap", name, namespace.name) for name in list_genesis_names(founding)]
     if any(apply_to_each(lambda ref: running.get(first.cluster, ref), refs)):
         return True
     if not is_installed:
@@ -172,10 +171,9 @@ def list_newest_revisions(network: Network, running: Running) -> dict[str, list[
 
 def presume_defaults(network: Network, running: Running) -> Network:
     """Return a running network without records, resolved with the defaults that Helm's records show."""
-    revisions = [revision for each in list_newest_revisions(network, running).values() for revision in each]
-    return (
-        resolve_defaults(network) if any(each.has_current_defaults for each in revisions) else assume_running(network)
-    )
+    newest = list_newest_revisions(network, running).values()
+    is_current = any(revision.has_current_defaults for revisions in newest for revision in revisions)
+    return resolve_defaults(network) if is_current else assume_running(network)
 
 
 def presume_exposure(past: Past, running: Running) -> Past:
@@ -286,7 +284,7 @@ def settle_past(past: Past, steps: Iterable[Step], running: Running, stage: Stag
 
 
 def _judge_progress(step: ReleaseStep, running: Running, stage: Stage) -> Installed:
-    if step.cluster not in running.clusters or not step.managed:
+    if not running.is_own(step):
         return _UNKNOWN
     revisions = running.revisions(step)
     if not revisions:

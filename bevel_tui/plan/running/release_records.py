@@ -79,10 +79,7 @@ class ReleaseRecord:
         A namespaced object without a namespace belongs to that of the release. Only the cluster's discovery shows which
         kinds are namespaced.
         """
-        return tuple(
-            ObjectRef(obj["apiVersion"], obj["kind"], obj["metadata"]["name"], obj["metadata"].get("namespace"))
-            for obj in self.objects
-        )
+        return tuple(KubeObject(obj).ref for obj in self.objects)
 
 
 def objects(text: str | bytes) -> tuple[MutableObject, ...]:

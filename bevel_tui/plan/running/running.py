@@ -168,13 +168,9 @@ class Running:
         """Like `get`, from one list for all objects of the kind in the namespace. An unknown kind has no objects."""
         if ref.namespace is None:
             return self.get(cluster, ref)
+        fields = WITHOUT_HELM_RECORDS if ref.kind == "Secret" else None
         try:
-            is_secret = ref.kind == "Secret"
-            objects = (
-                self.namespace(cluster, ref.namespace).secrets
-                if is_secret
-                else self.list(cluster, ref.api_version, ref.kind, ref.namespace)
-            )
+            objects = self.answer(ObjectList(cluster, ref.api_version, ref.kind, ref.namespace, fields=fields))
         except UnknownKind:
             return None
         return find_named(objects, ref.name)
@@ -197,6 +193,10 @@ class Running:
     def select_own(self, network: Network) -> Sequence[Organization]:
         """The organizations of this operator whose clusters are connected."""
         return [org for org in network.organizations if org.managed and org.cluster in self.clusters]
+
+    def is_own(self, step: Step) -> bool:
+        """Whether this operator performs a step, in a connected cluster."""
+        return step.managed and step.cluster in self.clusters
 
     def namespace(self, cluster: str, name: str | None) -> RunningNamespace:
         """The content of a namespace."""

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
+from functools import partial
 from typing import TypeVar
 
 from bevel_tui.network.model import Network
@@ -22,15 +23,6 @@ T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
-class StoredRecord:
-    """A record of Helm with its place. `content` is the Secret or ConfigMap; it may contain passwords."""
-
-    kind: str
-    namespace: str
-    content: Object = field(repr=False)
-
-
-@dataclass(frozen=True, slots=True)
 class RunningCluster:
     """The methods raise as those of `Running` do."""
 
@@ -45,13 +37,9 @@ class RunningCluster:
         """See `Running.get`."""
         return self.running.get(self.name, ref)
 
-    def find(self, ref: ObjectRef) -> Object | None:
-        """See `Running.find`."""
-        return self.running.find(self.name, ref)
-
     def find_all(self, refs: Iterable[ObjectRef]) -> dict[ObjectRef, Object | None]:
-        """Like `find`, in one round of the observation."""
-        return dict(pair_each(self.find, refs))
+        """Like `Running.find`, in one round of the observation."""
+        return dict(pair_each(partial(self.running.find, self.name), refs))
 
     def unpack(self, step: ReleaseStep, record: Record, unpack: Callable[[Object], T]) -> T:
         """The content of a revision. Raises ValueError if it is absent or damaged."""
@@ -88,8 +76,8 @@ class RunningCluster:
         except (Forbidden, UnknownKind):
             return ()
 
-    def stored_elsewhere(self, namespace: str, release: str) -> StoredRecord | None:
-        """The newest record of a release that Helm does not keep in a Secret of the release's namespace.
+    def stored_elsewhere(self, namespace: str, release: str) -> KubeObject | None:
+        """The newest record of a release that is not a Secret in the release's namespace. It may contain passwords.
 
         Flux keeps it in the namespace of the HelmRelease (``storageNamespace``), and ``HELM_DRIVER=configmap`` in a
         ConfigMap. Only the record itself says which namespace its release has. None if there is none, or if the user
@@ -104,5 +92,5 @@ class RunningCluster:
             with contextlib.suppress(ValueError):
                 record = JsonView(self.unpack_object(stored, unpacked))
                 if record.text("namespace") == namespace:
-                    by_version[record.number("version")] = StoredRecord(stored.kind, str(stored.namespace), stored.json)
+                    by_version[record.number("version")] = stored
         return by_version[max(by_version)] if by_version else None

@@ -120,7 +120,7 @@ def recall_network(name: str, histories: Collection[StoredHistory]) -> Network:
     if text := select_inventory(histories).get(NETWORK_KEY):
         return parse_inventory(name, text)
     try:
-        past = parse_founding(select_latest((history.founding, history.founding_backup) for history in histories)[0])
+        past = parse_founding(select_founding(histories))
     except UNREADABLE as error:
         raise describe_unreadable(name, error) from None
     return add_joined(past, past.founding).applied
@@ -153,6 +153,11 @@ def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
         return LEAVING_KEY not in data, -texts.count(data[NETWORK_KEY]), data[NETWORK_KEY]
 
     return min(inventories, key=rank, default={})
+
+
+def select_founding(histories: Iterable[StoredHistory]) -> Mapping[str, str]:
+    """Return the founding record that counts among those of a network's clusters, or an empty mapping."""
+    return next(iter(select_latest((history.founding, history.founding_backup) for history in histories)), {})
 
 
 def recall_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, fingerprints.Fingerprint]:

@@ -13,11 +13,12 @@ import pytest
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.dns import dns_cleanup
-from bevel_tui.operations.deploy.dns.external_dns import check_external_dns, find_missing_names, names_of
+from bevel_tui.operations.deploy.dns.external_dns import check_external_dns, names_of
 from bevel_tui.operations.deploy.plan_diff import find_changes
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.steps.permissions import needed_permissions
 from bevel_tui.plan.removal_order import removal_needs
+from bevel_tui.plan.running.gateway_service import find_missing_names
 from bevel_tui.plan.running.rights import Permission
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, NEW_ANNOTATION, OLD_ANNOTATION, announced
 from bevel_tui.records.steps import DnsStep, ObjectRef

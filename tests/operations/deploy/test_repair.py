@@ -44,14 +44,13 @@ def record(
     return Record(revision, status, f"sh.helm.release.v1.r.v{revision}", digest, network, NOW - ago)
 
 
-def name(*records: Record, digest: str | None = "d", damaged: bool = False) -> Situation:
-    return find_situation(records, digest=digest, network="supply", now=NOW, damaged=damaged)
+def name(*records: Record, digest: str | None = "d") -> Situation:
+    return find_situation(records, digest=digest, network="supply", now=NOW)
 
 
 def test_every_state_has_a_name() -> None:
     assert name() == "absent"
     assert name(record("deployed")) == "same"
-    assert name(record("deployed"), damaged=True) == "damaged"
     assert name(record("deployed", digest="e")) == "different"
     assert name(record("deployed"), digest=None) == "different"
     assert name(record("deployed", network=None, digest=None)) == "foreign"
@@ -97,7 +96,7 @@ def test_no_cell_is_blind(cell: tuple[Situation, Hooks]) -> None:
         assert action.forget == "all"
     if found == "uninstalling":
         assert action.uninstall
-    if action.word in {"unchanged", "refuse"}:
+    if action.action in {"none", "refuse"}:
         assert (action.verb, action.forget, action.uninstall) == (None, "none", False)
 
 
@@ -182,7 +181,7 @@ async def test_each_repair_ends_with_a_deployed_release_and_its_hooks(
     done, action = len(world.helm.operations), TABLE[cell]
     events = await world.run()
     mine = [o for o in world.helm.operations[done:] if o.release == "validator-1"]
-    if action.word == "refuse":
+    if action.action == "refuse":
         assert mine == []
         foreign = found == "foreign"
         assert events[-1].exit_code == (2 if foreign else 1)

@@ -19,7 +19,8 @@ from bevel_tui.operations.deploy.dns import external_dns
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.decide.removals import find_gateway
+from bevel_tui.plan.running.gateway_service import find_missing_names
+from bevel_tui.plan.step_queries import find_gateway
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
@@ -45,7 +46,7 @@ async def has_dns_records(
             service = await read_gateway_service(access.client.get, gateway)
         if service is None:
             return False
-        announced = len(external_dns.find_missing_names(step, service)) < len(external_dns.names_of(step))
+        announced = len(find_missing_names(step, service)) < len(external_dns.names_of(step))
         return announced or await reach.leads(access, step, balancer_addresses(service)) is True
     try:
         return await reach.published(access, step)
@@ -55,7 +56,7 @@ async def has_dns_records(
 
 async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, cancel: Cancellation) -> Result:
     """Remove the records, unless they have been changed. Raises ApiError, and BevelError for a missing key."""
-    gateway = find_gateway(run.proposal, step.cluster)
+    gateway = find_gateway(run.proposal.all_steps, step.cluster)
     service = await read_gateway_service(access.client.get, gateway) if gateway is not None else None
     gateway_addresses = balancer_addresses(service) if service is not None else ()
     if step.update is None:

@@ -41,12 +41,6 @@ def names_of(step: DnsStep) -> tuple[str, ...]:
     return list_names(step.domain, step.hosts)
 
 
-def find_missing_names(step: DnsStep, service: MutableObject | None) -> tuple[str, ...]:
-    """Return the names of a domain that are missing on its Service."""
-    announced_names = [{name.strip(".") for name in announced(service, annotation)} for annotation in ANNOTATIONS]
-    return tuple(name for name in names_of(step) if not all(name in names for names in announced_names))
-
-
 async def announce(access: ConnectedCluster, step: DnsStep, ref: ObjectRef, targets: tuple[str, ...] = ()) -> bool:
     """Add the domain's names to the Service. Return whether the Service was changed. Raises ApiError.
 

@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.dns.addresses import is_ipv4
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
-from bevel_tui.platforms.registry import platform
+from bevel_tui.plan.running.past import list_genesis_names
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.tasks import gather_all
@@ -130,8 +130,7 @@ def _check_addresses(network: Network, plan: Plan, bundle: Bundle, reasons: list
 
 def compare_genesis(network: Network, bundle: Bundle, received: received_bundles.ReceivedContent) -> list[Effect]:
     """Return the import of each genesis that was imported before. Its digest is the fingerprint of the bundle's ledger."""
-    record = platform(network.platform.type)
-    genesis_names = {f"{record.name}-genesis", *record.genesis_objects(network)}
+    genesis_names = list_genesis_names(network)
     return [
         Effect(
             action="import-bundle",

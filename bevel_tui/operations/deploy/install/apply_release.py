@@ -23,7 +23,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.operations.deploy.step_readers import digest_patched_chart
 from bevel_tui.plan.corrections import list_revisions
 from bevel_tui.plan.decide.decision import Decision
-from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, find_situation, hooks_of
+from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.release_digests import LENGTH, release_digest
 from bevel_tui.plan.decide.steps.secret_variables import add_stamp, stamp_secret
 from bevel_tui.plan.running.release_records import KEPT
@@ -75,7 +75,7 @@ async def _apply_once(
     repair, located = decision.repair, decision.located
     if repair is None or repair.verb is None or located is None:
         return Result.failed(f"bevel-tui cannot continue with release {step.release}: {decision.cause}")
-    _report_repair(ctx, step, decision)
+    _report_repair(ctx, step, repair, decision.cause)
     digest = KEPT
     if decision.form is None:
         digest = release_digest(step, located.digest, ctx.handoffs.followed_files(step.id))
@@ -102,7 +102,7 @@ async def _apply_once(
             cluster=step.cluster,
             namespace=str(step.namespace),
             release=step.release,
-            action=repair.word if repair.word in {"repair", "adopt"} else repair.verb,
+            action=repair.action if repair.action in ("repair", "adopt") else repair.verb,
             chart=step.chart,
             chart_version=located.version,
             chart_source=located.source,
@@ -127,13 +127,11 @@ async def _expand_volumes(ctx: RunContext, step: ReleaseStep) -> None:
             ctx.notify(step, text)
 
 
-def _report_repair(ctx: RunContext, step: ReleaseStep, decision: Decision) -> None:
-    """Notify the user if the release was installed by another program, or is not as Helm left it."""
-    word = None if decision.repair is None else decision.repair.word
-    if word == "adopt":
-        ctx.warn(step, f"bevel-tui now manages release {step.namespace}/{step.release}: {decision.cause}.")
-    elif word == "repair":
-        ctx.notify(step, f"Release {step.namespace}/{step.release} is repaired: {decision.cause}.")
+def _report_repair(ctx: RunContext, step: ReleaseStep, repair: Repair, cause: str) -> None:
+    if repair.action == "adopt":
+        ctx.warn(step, f"bevel-tui now manages release {step.namespace}/{step.release}: {cause}.")
+    elif repair.action == "repair":
+        ctx.notify(step, f"Release {step.namespace}/{step.release} is repaired: {cause}.")
 
 
 async def _prepare_operation(

@@ -40,13 +40,12 @@ from bevel_tui.plan.decide.removals import is_removable, records_id
 from bevel_tui.plan.decide.steps.staying_releases import (
     InstalledReleases,
     find_applying_program,
-    find_records,
     list_installed_releases,
 )
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.running.release_records import release_of
 from bevel_tui.plan.running.running import Forbidden, NoAnswer
-from bevel_tui.plan.step_queries import put_needs_first
+from bevel_tui.plan.step_queries import locate_release, put_needs_first
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.kubernetes.permit import Permit
@@ -174,7 +173,7 @@ class Removal:
         return await self._delete_object(step, access)
 
     async def _remove_release(self, step: ReleaseStep, access: ConnectedCluster) -> Result:
-        records = find_records(step, self.found)
+        records = self.found.get(locate_release(step), ())
         if staying := await self._find_reason_to_stay(step, records):
             self._staying.add((step.cluster, str(step.namespace)))
             return staying
@@ -194,7 +193,7 @@ class Removal:
         return Result("ok" if has_changed else "unchanged")
 
     async def _find_reason_to_stay(self, step: ReleaseStep, records: tuple[Record, ...]) -> Result | None:
-        applied = await self.run.evaluate(lambda now: find_applying_program(now, step, self.found))
+        applied = await self.run.evaluate(lambda now: find_applying_program(now, step, records))
         if applied is not None:
             return Result("unchanged", f"stays: {applied.program} applies it", kept_by=applied.program)
         if records and not is_removable(self.run.proposal, step, records):

@@ -24,7 +24,7 @@ from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.producers import find_producer, list_private_keys
+from bevel_tui.plan.step_queries import find_producer, list_private_keys
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step, StepNeed
 

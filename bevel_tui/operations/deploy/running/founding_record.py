@@ -23,10 +23,9 @@ from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import list_home_clusters
 from bevel_tui.plan.running import fingerprints, stored_records
-from bevel_tui.plan.running.past import has_created_genesis, settle_past
+from bevel_tui.plan.running.past import has_created_genesis, list_genesis_names, settle_past
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.platforms.common.organizations import founder, namespace_of
-from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject
@@ -146,12 +145,7 @@ def _take_fingerprints(proposal: Proposal, state: Past, running: Running) -> dic
 
 def _take_fingerprint(proposal: Proposal, organization: Organization) -> fingerprints.Fingerprint:
     network, namespace = proposal.network, proposal.namespace_of(organization)
-    record = platform(network.platform.type)
-    genesis = (
-        [f"{record.name}-genesis", *record.genesis_objects(network)]
-        if organization.name == founder(network).name
-        else []
-    )
+    genesis = list_genesis_names(network) if organization.name == founder(network).name else ()
     refs = [ObjectRef("v1", "ConfigMap", name, namespace.name) for name in genesis]
     answers = apply_to_each(lambda ref: proposal.running.get(organization.cluster, ref), refs)
     config_maps = [config_map for config_map in answers if config_map]

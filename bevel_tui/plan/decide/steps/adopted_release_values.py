@@ -61,8 +61,7 @@ def decide_kept_release(
     """Compare a release with the values that the preset determines. Raises BevelError."""
     owner = proposal.shared.owner(step, proposal.plan.network_name)
     if not records:
-        applied = applied_by(step, observed.get, recorded=False)
-        if applied is not None:
+        if (applied := applied_by(step, observed.get, recorded=False)) is not None:
             return _decide_without_records(observed, step, applied.program)
         repair = TABLE["absent", hooks_of(step.expects)]
         return KeptReleaseDecision(_with_common_values(proposal, observed, step), repair, repair.cause)
@@ -107,7 +106,10 @@ def _compare_values(step: ReleaseStep, installed: RevisionValues, chart_version:
 
 
 def _list_changed_paths(step: ReleaseStep, installed: RevisionValues) -> list[str]:
-    return [path for path in determined_paths(step) if not _has_same_value(step.values, installed.values, path)]
+    """Templates may read different values as the same text. For example, a tag may be a number in one of the trees."""
+    values = installed.values
+    differing = [path for path in determined_paths(step) if value(step.values, path) != value(values, path)]
+    return [path for path in differing if text(step.values, path) != text(values, path)]
 
 
 def _refer_to_git(manager: str, changes: str) -> str:
@@ -168,7 +170,7 @@ def _values_of_others(proposal: Proposal, observed: RunningCluster, step: Releas
             return _read_running_values(observed, other, records[-1]).given
     for other in others:
         if (stored := observed.stored_elsewhere(namespace, other.release)) is not None:
-            return observed.unpack_object(stored.content, running).given
+            return observed.unpack_object(stored, running).given
     return _read_argocd_values(observed, step, {other.release for other in others})
 
 
@@ -189,12 +191,6 @@ def _read_running_values(observed: RunningCluster, step: ReleaseStep, record: Re
             f"The values of release {step.namespace}/{step.release} cannot be read: {error}",
             remedy=f"Check that helm get values {step.release} -n {step.namespace} shows the release's values.",
         ) from None
-
-
-def _has_same_value(first_values: Mapping[str, object], second_values: Mapping[str, object], path: str) -> bool:
-    """Whether templates read the same value at `path`. For example, a tag may be a number in one of the trees."""
-    first, second = value(first_values, path), value(second_values, path)
-    return bool(first == second) or text(first_values, path) == text(second_values, path)
 
 
 def _has_parent_value(values: Mapping[str, object], path: str) -> bool:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from bevel_tui.plan.decide.auto_domains import judge_missing_addresses
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import judge_obstacles
 from bevel_tui.plan.decide.steps.external_dns_credentials import judge_credentials
 from bevel_tui.plan.decide.steps.foreign_releases import judge_replacements
 from bevel_tui.plan.decide.steps.lost_objects import list_repairs
-from bevel_tui.plan.decide.steps.missing_addresses import judge_missing_addresses
 from bevel_tui.plan.decide.steps.permissions import judge_permissions
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations

@@ -8,9 +8,9 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from bevel_tui.gateways import external_dns
+from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.running import Running
-from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers
 from bevel_tui.records.errors import BevelError, Code
@@ -32,11 +32,9 @@ class MissingCredentials:
 def find(proposal: Proposal) -> list[MissingCredentials]:
     """Return the missing credentials of each external-dns that has to start. Pure."""
     missing = []
-    for step in select_releases(proposal.plan.steps):
-        decision = proposal.decisions.get(step.id)
-        if step.id != external_dns_id(step.cluster) or decision is None:
-            continue
-        if decision.action == "refuse" or (decision.ready and not decision.changes):
+    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
+        must_start = decision.action != "refuse" and (decision.changes or not decision.ready)
+        if step.id != external_dns_id(step.cluster) or not must_start:
             continue
         (controller,) = find_controllers([obj for obj in external_dns.manifests(step) if obj["kind"] == "Deployment"])
         for name in controller.secrets:

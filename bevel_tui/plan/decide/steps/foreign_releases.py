@@ -7,18 +7,18 @@ uses it. Only ``--allow-destructive CLUSTER/NAMESPACE/RELEASE`` permits to repla
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 
 from bevel_tui.gateways.running import RunningGateway, running_gateways
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, program_of
 from bevel_tui.plan.running.release_records import release_of
-from bevel_tui.plan.running.running import apply_to_each, find_named
+from bevel_tui.plan.running.running import Running, apply_to_each, find_named
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
@@ -39,70 +39,57 @@ def full_name(step: ReleaseStep) -> str:
     return "/".join(locate_release(step))
 
 
-def choose_action(
-    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...]
-) -> Repair | None:
+def choose_action(proposal: Proposal, step: ReleaseStep) -> Repair | None:
     """Return the action for a release that bevel-tui did not install. None if it did, or if nothing is in the way.
 
     Raises BevelError if the cluster does not respond.
     """
-    if records and records[-1].network == proposal.shared.owner(step, proposal.plan.network_name):
+    running, network = proposal.running, proposal.plan.network_name
+    records, owner = running.revisions(step), proposal.shared.owner(step, network)
+    if records and records[-1].network == owner:
         return None
     if not records or records[-1].status == "uninstalled":
-        return _choose_for_unrecorded(proposal, observed, step)
-    return _choose_for_recorded(proposal, observed, step, records)
-
-
-def _choose_for_recorded(
-    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...]
-) -> Repair | None:
-    """Return the action for a release with records of Helm in its namespace, the newest of which is not ours."""
-    newest, network = records[-1], proposal.plan.network_name
-    owner = proposal.shared.owner(step, network)
-    inventory = observed.inventory(network)
+        return _choose_for_unrecorded(proposal, step)
+    newest, inventory = records[-1], RunningCluster(running, step.cluster).inventory(network)
     if newest.network is not None and (proposal.shared.used_by(step) or _has_gateway(inventory, step)):
-        state = find_situation(records, digest=None, network=newest.network, now=proposal.running.time)
+        state = find_situation(records, digest=None, network=newest.network, now=running.time)
         inherited = TABLE[state, hooks_of(step.expects)]
         cause = f"network {newest.network}, which installed it, no longer exists"
         return replace(inherited, cause=cause) if state == "different" else inherited
     if newest.network is None and any(record.network == owner for record in records):
         return replace(TABLE["different", "none"], cause="it was upgraded without bevel-tui")
     is_adopted = newest.network is None and _was_adopted(inventory, step)
-    return _choose_for_foreign(proposal, observed, step, newest, is_adopted=is_adopted)
+    return _choose_for_foreign(proposal, step, newest, is_adopted=is_adopted)
 
 
-def _choose_for_foreign(
-    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, newest: Record, *, is_adopted: bool
-) -> Repair:
+def _choose_for_foreign(proposal: Proposal, step: ReleaseStep, newest: Record, *, is_adopted: bool) -> Repair:
     """Take over a release of another program or network if that is permitted and possible. Otherwise refuse it."""
-    program = _name_program(_find_existing_objects(observed, step))
+    program = _name_program(_find_existing_objects(proposal.running, step))
     replaceable = not program and not newest.status.startswith("pending-")
     if replaceable and (is_adopted or full_name(step) in proposal.command.allowed):
         return TAKE_OVER
     installer = program or (f"network {newest.network}" if newest.network else "another program")
-    way = _how_to_use(proposal, observed, step)
+    way = _how_to_use(proposal, step)
     return Repair("refuse", f"{installer} installed it with Helm. {way}", replaceable=replaceable)
 
 
-def _choose_for_unrecorded(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Repair | None:
+def _choose_for_unrecorded(proposal: Proposal, step: ReleaseStep) -> Repair | None:
     """Return the action for a release without a record in its namespace, whose objects may exist all the same."""
-    existing = _find_existing_objects(observed, step)
+    existing = _find_existing_objects(proposal.running, step)
     # an organization that moves leaves cluster-wide objects of its former releases, which this run removes
     own_releases = {
         (s.namespace, s.release) for s in (step, *select_releases(proposal.removed)) if s.cluster == step.cluster
     }
     foreign = [obj for obj in existing if release_of(obj) not in own_releases]
     if _are_all_definitions(foreign, step):
-        return replace(
-            TABLE["same", "none"], cause="another program installed its definitions; they are left unchanged"
-        )
+        return Repair("none", "another program installed its definitions; they are left unchanged")
     if foreign:
         reason = _describe_creation(foreign)
     elif existing:
-        reason = _describe_unrecorded_workload(proposal, observed, step, existing)
+        reason = _describe_unrecorded_workload(proposal, step, existing)
     else:
-        reason = _describe_rival_gateway(proposal, observed, step)
-    return Repair("refuse", f"{reason}. {_how_to_use(proposal, observed, step)}") if reason else None
+        reason = _describe_rival_gateway(proposal, step)
+    return Repair("refuse", f"{reason}. {_how_to_use(proposal, step)}") if reason else None
 
 
 def _are_all_definitions(objects: Sequence[KubeObject], step: ReleaseStep) -> bool:
@@ -111,11 +98,10 @@ def _are_all_definitions(objects: Sequence[KubeObject], step: ReleaseStep) -> bo
     return is_complete and any(obj.kind == "CustomResourceDefinition" for obj in objects)
 
 
-def _describe_unrecorded_workload(
-    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, existing: Sequence[KubeObject]
-) -> str:
+def _describe_unrecorded_workload(proposal: Proposal, step: ReleaseStep, existing: Sequence[KubeObject]) -> str:
     if not any(obj.kind in WORKLOADS for obj in existing):
         return ""
+    observed = RunningCluster(proposal.running, step.cluster)
     stored, program = observed.stored_elsewhere(str(step.namespace), step.release), _name_program(existing)
     if stored is not None:
         place = f"{stored.kind}s in namespace {stored.namespace}"
@@ -127,55 +113,45 @@ def _describe_unrecorded_workload(
     return ""
 
 
-def _describe_rival_gateway(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> str:
+def _describe_rival_gateway(proposal: Proposal, step: ReleaseStep) -> str:
     if step.id == gateway_ready_id(step.cluster):
-        for gateway in _find_running_gateways(proposal, observed):
+        for gateway in _find_running_gateways(proposal, step.cluster):
             if gateway.serves_default:
                 return f"another program is running a gateway in namespace {gateway.namespace}, which would serve the same routes"
     return ""
 
 
-def defer_to_gitops(observed: RunningCluster, step: ReleaseStep, repair: Repair) -> Repair:
+def defer_to_gitops(running: Running, step: ReleaseStep, repair: Repair) -> Repair:
     """Return the action for an own release, which a GitOps program may have taken over: then only that program acts.
 
     Raises BevelError if the cluster does not respond.
     """
-    if repair.word not in ("upgrade", "repair"):
-        return repair
-    program = _name_program(_find_existing_objects(observed, step))
+    program = _name_program(_find_existing_objects(running, step)) if repair.action in ("upgrade", "repair") else ""
     if not program:
         return repair
-    if repair.word == "repair":
-        return replace(TABLE["same", "none"], cause=f"{program} applies and repairs it")
+    if repair.action == "repair":
+        return Repair("none", f"{program} applies and repairs it")
     return Repair("refuse", f"{program} applies it: make this change in the Git repository that {program} syncs from")
 
 
 def judge_replacements(proposal: Proposal) -> Proposal:
-    """Add the refusals of the releases of other programs that the steps would replace."""
-    return proposal.judge(list_replacements(proposal, proposal.decisions))
-
-
-def list_replacements(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
-    """Return the releases of other programs that the deployment would have to change."""
-    changes = []
-    steps = {step.id: step for step in proposal.plan.steps}
-    for name, decided in decisions.items():
-        step = steps[name]
+    """Add the refusals of the releases of other programs that the steps would have to change."""
+    effects = []
+    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
         # an operation in progress ends the step, not the run
-        is_refused = decided.action == "refuse" and decided.repair is not TABLE["unknown", "none"]
-        if is_refused and isinstance(step, ReleaseStep):
-            permission = full_name(step) if decided.repair is not None and decided.repair.replaceable else ""
-            subject = f"{full_name(step)}: {decided.cause}"
-            changes.append(Effect(action="replace-release", subject=subject, steps=(name,), name=permission))
-    return changes
+        if decision.action == "refuse" and decision.repair is not TABLE["unknown", "none"]:
+            permission = full_name(step) if decision.repair is not None and decision.repair.replaceable else ""
+            subject = f"{full_name(step)}: {decision.cause}"
+            effects.append(Effect(action="replace-release", subject=subject, steps=(step.id,), name=permission))
+    return proposal.judge(effects)
 
 
 # ---------------------------------------------------------------- what exists
 
 
-def _find_existing_objects(observed: RunningCluster, step: ReleaseStep) -> list[KubeObject]:
+def _find_existing_objects(running: Running, step: ReleaseStep) -> list[KubeObject]:
     """Return the existing objects of a release that bevel-tui did not create, without hooks."""
-    refs = list_rendered(step, with_hooks=False)
+    observed, refs = RunningCluster(running, step.cluster), list_rendered(step, with_hooks=False)
     if _get_if_allowed(observed, ObjectRef("v1", "Namespace", str(step.namespace))) is None:
         refs = [ref for ref in refs if ref.namespace != step.namespace]
     objects = map(KubeObject, apply_to_each(partial(_get_if_allowed, observed), refs))
@@ -208,8 +184,9 @@ def _describe_creation(objects: Sequence[KubeObject]) -> str:
     return f"{owner} created {names}{more}"
 
 
-def _find_running_gateways(proposal: Proposal, observed: RunningCluster) -> Sequence[RunningGateway]:
+def _find_running_gateways(proposal: Proposal, cluster: str) -> Sequence[RunningGateway]:
     """Return the gateways of the network's type that run in a cluster, whoever installed them."""
+    observed = RunningCluster(proposal.running, cluster)
     workloads = [*observed.everywhere("apps/v1", "Deployment"), *observed.everywhere("apps/v1", "DaemonSet")]
     return running_gateways(proposal.network.gateway.type, workloads, observed.everywhere("v1", "Service"))
 
@@ -217,7 +194,7 @@ def _find_running_gateways(proposal: Proposal, observed: RunningCluster) -> Sequ
 # ---------------------------------------------------------------- the way to use it
 
 
-def _how_to_use(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> str:
+def _how_to_use(proposal: Proposal, step: ReleaseStep) -> str:
     """Return the setting of the preset that uses what exists, as a sentence without its full stop."""
     if step.id == external_dns_id(step.cluster):
         return "To use that external-dns instance, remove dns.external_dns from the preset"
@@ -228,7 +205,7 @@ def _how_to_use(proposal: Proposal, observed: RunningCluster, step: ReleaseStep)
         )
     names = [cluster.name for cluster in proposal.network.clusters]
     path = f"clusters[{names.index(step.cluster)}].existing_gateway"
-    running = _find_running_gateways(proposal, observed)
+    running = _find_running_gateways(proposal, step.cluster)
     if not running:
         return f"To use that gateway, set {path} in the preset to the gateway's Service"
     if not running[0].service:

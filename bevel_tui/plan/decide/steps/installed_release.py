@@ -16,6 +16,7 @@ from __future__ import annotations
 import base64
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import partial
 from typing import Literal
 
 from bevel_tui.plan.corrections import has_only_jobs, list_missing_corrections, take_back_corrections, takes_corrections
@@ -24,6 +25,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.plan.object_values import put_object_values
 from bevel_tui.plan.running.release_records import unpacked
+from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import (
     ChartFiles,
@@ -61,51 +63,108 @@ class Comparison:
 
 
 def compare_release(
-    proposal: Proposal,
-    cluster: RunningCluster,
-    step: ReleaseStep,
-    records: tuple[Record, ...],
-    located: LocatedChart,
-    files: Mapping[str, bytes] | None,
+    proposal: Proposal, step: ReleaseStep, located: LocatedChart, files: Mapping[str, bytes] | None
 ) -> Comparison:
     """Compare the release's newest record with the plan. `files` are its followed files. Raises BevelError."""
-    installed = next((record for record in reversed(records) if record.status == "deployed"), None)
-    if installed is None:
+    running, records = proposal.running, proposal.running.revisions(step)
+    record = next((record for record in reversed(records) if record.status == "deployed"), None)
+    if record is None:
         return Comparison(step, located)
-    corrections = list_missing_corrections(step, installed.revisions)
-    if installed is not records[-1]:
+    corrections = list_missing_corrections(step, record.revisions)
+    if record is not records[-1]:
         return Comparison(step, located, corrections=corrections)
-    uncorrected = take_back_corrections(step, installed.revisions)
+    uncorrected = take_back_corrections(step, record.revisions)
     if uncorrected is not step:
-        located = proposal.running.answer(UncorrectedChart(step.id, uncorrected))
+        located = running.answer(UncorrectedChart(step.id, uncorrected))
+    # it is never upgraded after its Job has run, regardless of the plan
+    is_permanent = step.once and record.network == proposal.shared.owner(step, proposal.plan.network_name)
     if files is None:
-        digest = installed.digest if _is_permanent(proposal, step, installed) else None
-        return Comparison(uncorrected, located, digest, corrections=corrections)
-    digest, defect = _find_expected_digest(proposal, cluster, uncorrected, installed, located, files)
-    if digest == installed.digest and not corrections and _is_revised(proposal, uncorrected, installed, located, files):
+        return Comparison(uncorrected, located, record.digest if is_permanent else None, corrections=corrections)
+    deployed = _DeployedRelease(running, record, uncorrected, located, files)
+    digest, defect = deployed.find_expected_digest(is_permanent=is_permanent)
+    if digest == record.digest and not corrections and deployed.is_revised():
         corrections = (REVISED_CHART,)
     return Comparison(uncorrected, located, digest, defect, corrections)
 
 
-def _find_expected_digest(
-    proposal: Proposal,
-    cluster: RunningCluster,
-    step: ReleaseStep,
-    installed: Record,
-    located: LocatedChart,
-    files: Mapping[str, bytes],
-) -> tuple[str, str]:
-    digest, defect = expected_digest(step, located.digest, files, installed.digest)
-    if installed.digest is None or installed.digest == digest:
+@dataclass(frozen=True, slots=True)
+class _DeployedRelease:
+    """Helm's newest record of a release, beside its planned step, chart and followed files."""
+
+    running: Running
+    record: Record
+    step: ReleaseStep
+    located: LocatedChart
+    followed: Mapping[str, bytes]
+
+    def find_expected_digest(self, *, is_permanent: bool) -> tuple[str, str]:
+        installed = self.record.digest
+        digest, defect = expected_digest(self.step, self.located.digest, self.followed, installed)
+        if installed is None or installed == digest:
+            return digest, defect
+        difference = self._find_difference()
+        if difference == "policy" and has_unfinished_jobs(self.running, self.step, with_hooks=False):
+            return digest, ""
+        if difference != "other" or is_permanent:
+            return installed, ""
+        if not defect and (form := self._find_repository_form()):
+            return (digest, form.correction) if form.correction else (installed, "")
         return digest, defect
-    difference = _find_difference(proposal, cluster, step, installed, files)
-    if difference == "policy" and has_unfinished_jobs(cluster.running, step, with_hooks=False):
-        return digest, ""
-    if difference != "other" or _is_permanent(proposal, step, installed):
-        return installed.digest, ""
-    if not defect and (form := _find_repository_form(proposal, cluster, step, installed, located, files)):
-        return (digest, form.correction) if form.correction else (installed.digest, "")
-    return digest, defect
+
+    def is_revised(self) -> bool:
+        """Whether a release that the preset does not change would get another chart."""
+        step, patched = self.step, self.record.patched_digest
+        if not takes_corrections(step):
+            return False
+        if step.origin == "own":
+            return release_digest(step, self.located.digest, self.followed) != self.record.digest
+        return patched is not None and patched != self.running.answer(PatchedDigest(step.id, step))
+
+    def _find_repository_form(self) -> EarlierForm | None:
+        """Return the form that an earlier version installed from Bevel's Helm repository, or None. Raises BevelError.
+
+        The digest of such a release covers a packaged chart, which has the time of its packaging in a lock file. That digest
+        cannot be computed again. Helm's record is compared instead: the values, the followed files, and the templates, which
+        show the patches. The record has no subcharts, so this comparison is only for records without the label `CHART`.
+        """
+        running, step = self.running, self.step
+        pin = None if self.record.has_chart_label else running.answer(ChartPin(step.chart))
+        if pin is None or pin.digest != self.located.digest:
+            return None
+        release = self._read_release()
+        if release is None or release.text("chart", "metadata", "version") != pin.version:
+            return None
+        for form in (EarlierForm(step.values, step.patches), *step.earlier):
+            if _has_values(release.value("config"), running.answer(GivenSecrets()).fill(form.values)):
+                planned = running.answer(ChartFiles(step.id, tuple(form.patches), step))
+                if _select_templates(planned, pin) == _select_templates(_list_chart_files(release), pin):
+                    return form
+        return None
+
+    def _find_difference(self) -> Difference:
+        """Return why the release has another digest than planned."""
+        running, step = self.running, self.step
+        release = self._read_release() if step.origin == "own" or has_only_jobs(step) else None
+        if release is None:
+            return "other"
+        try:
+            secrets = running.answer(GivenSecrets())
+            planned = secrets.fill(put_object_values(step.values, partial(running.get, step.cluster)))
+        except BevelError:  # the step that creates the object has not run
+            return "other"
+        recorded = release.mapping("config")
+        if _has_values(recorded, planned):
+            return "chart" if step.origin == "own" else "other"
+        is_policy = has_only_jobs(step) and _has_values(_without_policy(recorded), _without_policy(planned))
+        return "policy" if is_policy else "other"
+
+    def _read_release(self) -> JsonView | None:
+        """Return Helm's record with its values, which must not be shown. None if it is damaged, or has other followed files."""
+        try:
+            release = JsonView(RunningCluster(self.running, self.step.cluster).unpack(self.step, self.record, unpacked))
+        except ValueError:
+            return None
+        return release if self.followed.items() <= _list_chart_files(release).items() else None
 
 
 def _is_permanent(proposal: Proposal, step: ReleaseStep, installed: Record) -> bool:
@@ -113,80 +172,8 @@ def _is_permanent(proposal: Proposal, step: ReleaseStep, installed: Record) -> b
     return step.once and installed.network == proposal.shared.owner(step, proposal.plan.network_name)
 
 
-def _is_revised(
-    proposal: Proposal, step: ReleaseStep, installed: Record, located: LocatedChart, files: Mapping[str, bytes]
-) -> bool:
-    """Whether a release that the preset does not change would get another chart."""
-    if not takes_corrections(step):
-        return False
-    if step.origin == "own":
-        return release_digest(step, located.digest, files) != installed.digest
-    return installed.patched_digest is not None and installed.patched_digest != proposal.running.answer(
-        PatchedDigest(step.id, step)
-    )
-
-
-def _find_repository_form(
-    proposal: Proposal,
-    cluster: RunningCluster,
-    step: ReleaseStep,
-    record: Record,
-    located: LocatedChart,
-    followed: Mapping[str, bytes],
-) -> EarlierForm | None:
-    """Return the form of `step` that an earlier version installed from Bevel's Helm repository, or None. Raises BevelError.
-
-    The digest of such a release covers a packaged chart, which has the time of its packaging in a lock file. That digest
-    cannot be computed again. Helm's record is compared instead: the values, the followed files, and the templates, which
-    show the patches. The record has no subcharts, so this comparison is only for records without the label `CHART`.
-    """
-    pin = None if record.has_chart_label else proposal.running.answer(ChartPin(step.chart))
-    if pin is None or pin.digest != located.digest:
-        return None
-    release = _read_release(cluster, step, record)
-    if release is None:
-        return None
-    installed = _list_chart_files(release)
-    if release.text("chart", "metadata", "version") != pin.version or not followed.items() <= installed.items():
-        return None
-    for form in (EarlierForm(step.values, step.patches), *step.earlier):
-        if _has_values(release.value("config"), proposal.running.answer(GivenSecrets()).fill(form.values)):
-            planned = proposal.running.answer(ChartFiles(step.id, tuple(form.patches), step))
-            if _select_templates(planned, pin) == _select_templates(installed, pin):
-                return form
-    return None
-
-
 def _select_templates(files: Mapping[str, bytes], pin: PinnedChart) -> dict[str, bytes]:
     return {path: files[path] for path in files.keys() - pin.changed_templates if path.startswith("templates/")}
-
-
-def _find_difference(
-    proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, installed: Record, followed: Mapping[str, bytes]
-) -> Difference:
-    """Return why a release has another digest than planned."""
-    if step.origin != "own" and not has_only_jobs(step):
-        return "other"
-    release = _read_release(cluster, step, installed)
-    if release is None or not followed.items() <= _list_chart_files(release).items():
-        return "other"
-    try:
-        planned = proposal.running.answer(GivenSecrets()).fill(put_object_values(step.values, cluster.get))
-    except BevelError:  # the step that creates the object has not run
-        return "other"
-    recorded = release.mapping("config")
-    if _has_values(recorded, planned):
-        return "chart" if step.origin == "own" else "other"
-    is_policy = has_only_jobs(step) and _has_values(_without_policy(recorded), _without_policy(planned))
-    return "policy" if is_policy else "other"
-
-
-def _read_release(cluster: RunningCluster, step: ReleaseStep, record: Record) -> JsonView | None:
-    """Return Helm's record with its values, which must not be shown. None if it is damaged."""
-    try:
-        return JsonView(cluster.unpack(step, record, unpacked))
-    except ValueError:
-        return None
 
 
 def _list_chart_files(release: JsonView) -> dict[str, bytes]:

@@ -7,7 +7,7 @@ import contextlib
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from bevel_tui.plan.decide.decision import Decision, LostResults
+from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
 from bevel_tui.plan.running.running import Running, pair_each, select_each
@@ -81,8 +81,7 @@ def find_lost_results(proposal: Proposal, decisions: Mapping[str, Decision]) -> 
 
 
 def _list_unchanged(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
-    steps = (step for step in proposal.plan.steps if isinstance(step, ReleaseStep) and step.id in decisions)
-    return [step for step in steps if decisions[step.id].action == "none"]
+    return [step for step, decision in pair_releases(proposal.plan.steps, decisions) if decision.action == "none"]
 
 
 def _list_job_ends(running: Running, step: ReleaseStep) -> dict[str, str]:

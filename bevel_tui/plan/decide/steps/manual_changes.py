@@ -109,7 +109,7 @@ def _compare_with_live(
 ) -> ChangedObject | None:
     ref = locate_object(deployed, namespace)
     try:
-        live = observed.find(ref)
+        live = observed.running.find(observed.name, ref)
     except Forbidden:
         return None
     blank = ChangedObject(ref.kind, ref.namespace or "", ref.name, record.release, record.revision, ())

@@ -8,19 +8,16 @@ from dataclasses import replace
 from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.private_material_filter import extract, recode_data
-from bevel_tui.plan.producers import find_producer, list_private_keys
-from bevel_tui.plan.running.gateway_service import find_gateway_service
-from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.gateway_service import find_gateway_service, find_missing_names
+from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.step_questions import GivenSecrets, ImportedSource, ZoneChange
-from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.plan.step_queries import find_producer, get_gateway_of, list_private_keys, select_releases
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, announced, list_names
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import (
-    AddressStep,
     DnsStep,
     HandoffStep,
     KeysStep,
@@ -35,65 +32,48 @@ from bevel_tui.records.steps import (
 _ABSENT = Decision("create", "it does not exist", ready=False)
 
 
-def decide_object(proposal: Proposal, observed: Mapping[str, RunningCluster], step: Step) -> Decision | None:
+def decide_object(running: Running, step: Step) -> Decision | None:
     """Return the decision for a namespace or a Secret. None for other steps."""
     if isinstance(step, NamespaceStep):
-        namespace = KubeObject(observed[step.cluster].get(ObjectRef("v1", "Namespace", str(step.namespace))))
+        namespace = running.view(step.cluster, ObjectRef("v1", "Namespace", str(step.namespace)))
         if namespace.is_being_deleted:
             return Decision("create", "it is still being deleted", ready=False)
         return NOTHING if namespace else _ABSENT
     if isinstance(step, SecretStep | KeysStep):
-        secret = KubeObject(observed[step.cluster].get(ObjectRef("v1", "Secret", step.name, step.namespace)))
-        return _compare_secret(proposal, step, secret) if secret else _ABSENT
+        secret = running.view(step.cluster, ObjectRef("v1", "Secret", step.name, step.namespace))
+        return _compare_secret(running, step, secret) if secret else _ABSENT
     return None
 
 
-def decide_after_releases(
-    proposal: Proposal, observed: Mapping[str, RunningCluster], decisions: Mapping[str, Decision], step: Step
-) -> Decision | None:
+def decide_after_releases(proposal: Proposal, decisions: Mapping[str, Decision], step: Step) -> Decision | None:
     """Return the decision for a handoff or a domain, which depends on the `decisions` for releases. None for other steps."""
     if isinstance(step, HandoffStep) and step.target_object is not None and step.crossing != "export":
-        return _decide_handoff_object(proposal, observed, step, step.target_object, decisions)
-    if isinstance(step, DnsStep) and (step.update or step.mode == "external-dns"):
-        return _decide_dns(proposal, step, decisions)
+        return _decide_handoff_object(proposal, step, step.target_object, decisions)
+    if isinstance(step, DnsStep) and step.update is not None:
+        return _decide_records(proposal, step)
+    if isinstance(step, DnsStep) and step.mode == "external-dns":
+        return _decide_annotation(proposal, step, decisions)
     return None
 
 
-def _decide_dns(proposal: Proposal, step: DnsStep, decisions: Mapping[str, Decision]) -> Decision:
-    gateway = next(s for s in proposal.plan.steps if isinstance(s, AddressStep) and s.id == step.address_step)
-    service = find_gateway_service(proposal.running, gateway)
-    if step.update is None:
-        return _decide_annotation(proposal, step, gateway, service, decisions)
-    return _decide_records(proposal, step, gateway, service)
-
-
-def _decide_annotation(
-    proposal: Proposal,
-    step: DnsStep,
-    gateway: AddressStep,
-    service: Object | None,
-    decisions: Mapping[str, Decision],
-) -> Decision:
+def _decide_annotation(proposal: Proposal, step: DnsStep, decisions: Mapping[str, Decision]) -> Decision:
     """Decide whether the annotation for external-dns must change on the gateway's Service."""
+    gateway = get_gateway_of(proposal.plan.steps, step)
+    service = find_gateway_service(proposal.running, gateway)
     for release in select_releases(proposal.plan.steps):
         if release.namespace == gateway.service.namespace and will_change(release, decisions):
             return NOTHING  # Helm sets the annotation
     if service is None and not step.annotate:
         return NOTHING  # likewise
-    missing_names = [name for name in list_names(step.domain, step.hosts) if not _is_announced(name, service)]
-    if not missing_names:
-        return NOTHING
-    cause = f"{gateway.title} is missing the names {', '.join(missing_names)} for external-dns"
-    return Decision("update", cause, ready=False)
+    if missing_names := ", ".join(find_missing_names(step, service)):
+        return Decision("update", f"{gateway.title} is missing the names {missing_names} for external-dns", ready=False)
+    return NOTHING
 
 
-def _is_announced(name: str, service: Object | None) -> bool:
-    return all(name in {host.strip(".") for host in announced(service, annotation)} for annotation in ANNOTATIONS)
-
-
-def _decide_records(proposal: Proposal, step: DnsStep, gateway: AddressStep, service: Object | None) -> Decision:
+def _decide_records(proposal: Proposal, step: DnsStep) -> Decision:
     """Decide whether bevel-tui must change the records in the domain's zone."""
-    gateway_addresses = balancer_addresses(service) if service is not None else ()
+    gateway = get_gateway_of(proposal.plan.steps, step)
+    gateway_addresses = balancer_addresses(find_gateway_service(proposal.running, gateway) or {})
     if not gateway_addresses:
         return Decision("create", f"{gateway.title} does not have an address for the DNS records yet", ready=False)
     other_networks = frozenset(neighbour.network for neighbour in proposal.shared.neighbours.get(step.cluster, ()))
@@ -112,11 +92,11 @@ def _list_handoffs_into(proposal: Proposal, release: ReleaseStep) -> list[Handof
     return [step for step in proposal.plan.steps if isinstance(step, HandoffStep) and step.target_step == release.id]
 
 
-def _compare_secret(proposal: Proposal, step: SecretStep | KeysStep, secret: KubeObject) -> Decision:
+def _compare_secret(running: Running, step: SecretStep | KeysStep, secret: KubeObject) -> Decision:
     if isinstance(step, PasswordsStep):
         missing = [password.key for password in step.passwords if password.key not in secret.data]
         return Decision("update", f"it lacks {', '.join(missing)}", ready=False) if missing else NOTHING
-    if isinstance(step, KeysStep) or secret.data == proposal.running.answer(GivenSecrets()).data(step):
+    if isinstance(step, KeysStep) or secret.data == running.answer(GivenSecrets()).data(step):
         return NOTHING
     if not is_ours(secret):
         return Decision("none", "it exists with different content, and bevel-tui did not create it")
@@ -125,15 +105,13 @@ def _compare_secret(proposal: Proposal, step: SecretStep | KeysStep, secret: Kub
     return Decision("update", "its content differs from the preset", ready=False)
 
 
-def followed_files(
-    proposal: Proposal, observed: Mapping[str, RunningCluster], step: ReleaseStep
-) -> dict[str, bytes] | None:
+def read_followed_files(proposal: Proposal, step: ReleaseStep) -> dict[str, bytes] | None:
     """Return the current contents of a release's followed files; None if a source is missing."""
     files = {}
     for handoff in _list_handoffs_into(proposal, step):
         if handoff.policy != "follow" or handoff.target_file is None:
             continue
-        source = _read_source(proposal, observed, handoff)
+        source = _read_source(proposal.running, handoff)
         if source is None:
             return None
         try:
@@ -157,11 +135,11 @@ def defer_for_sources(
     return decision
 
 
-def _read_source(proposal: Proposal, observed: Mapping[str, RunningCluster], step: HandoffStep) -> Object | None:
+def _read_source(running: Running, step: HandoffStep) -> Object | None:
     """Return the current source object of a handoff: from its cluster, or from another operator's imported bundle."""
     if step.crossing == "import":
-        return proposal.running.answer(ImportedSource(step.id, step))
-    return observed[step.cluster].get(step.source) if step.cluster in observed else None
+        return running.answer(ImportedSource(step.id, step))
+    return running.get_if_connected(step.cluster, step.source)
 
 
 def _is_done_without(proposal: Proposal, step: HandoffStep, decisions: Mapping[str, Decision]) -> bool:
@@ -177,15 +155,11 @@ def _is_done_without(proposal: Proposal, step: HandoffStep, decisions: Mapping[s
 
 
 def _decide_handoff_object(
-    proposal: Proposal,
-    observed: Mapping[str, RunningCluster],
-    step: HandoffStep,
-    target: ObjectRef,
-    decisions: Mapping[str, Decision],
+    proposal: Proposal, step: HandoffStep, target: ObjectRef, decisions: Mapping[str, Decision]
 ) -> Decision:
-    if step.target_cluster not in observed:
+    if step.target_cluster not in proposal.running.clusters:
         return NOTHING
-    existing_target = observed[step.target_cluster].get(target)
+    existing_target = proposal.running.get(step.target_cluster, target)
     if existing_target is None:
         is_unneeded = _is_done_without(proposal, step, decisions)
         return NOTHING if is_unneeded else Decision("create", "it does not exist there yet", ready=False)
@@ -193,7 +167,7 @@ def _decide_handoff_object(
         return NOTHING
     if will_change(find_producer(proposal.plan.steps, step.source, step.cluster), decisions):
         return Decision("update", "its source will change", ready=False)
-    source = _read_source(proposal, observed, step)
+    source = _read_source(proposal.running, step)
     if source is None:
         if step.crossing == "import":
             return NOTHING  # the received object exists, and no newer bundle has changed it

@@ -18,7 +18,7 @@ from typing import Literal
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import lost_volumes
-from bevel_tui.plan.decide.decision import Decision, ForgetfulNodes, ReturningNodes
+from bevel_tui.plan.decide.decision import Decision, ForgetfulNodes, ReturningNodes, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
 from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
@@ -57,11 +57,9 @@ def plan_returns(proposal: Proposal) -> Proposal:
 def _accept_lost_keys(proposal: Proposal) -> dict[str, Decision]:
     """Return decisions that do not wait for Secrets without which the user lets the network go on."""
     decisions, allowed = dict(proposal.decisions), proposal.command.allowed
-    for step in proposal.plan.steps:
-        decision = decisions.get(step.id)
-        if not isinstance(step, ReleaseStep) or decision is None or decision.action != "none":
-            continue
-        if any(product.ref.kind == "Secret" and product.ref.name in allowed for product in step.produces):
+    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
+        is_accepted = any(product.ref.kind == "Secret" and product.ref.name in allowed for product in step.produces)
+        if decision.action == "none" and is_accepted:
             decisions[step.id] = replace(decision, ready=True)
     return decisions
 
@@ -93,7 +91,7 @@ def _divide_nodes(
     nodes, decisions = lost_volumes.list_reachable_nodes(proposal.network, proposal.plan.steps), proposal.decisions
     validator_ids = list_founder_ids(applied, "validator")
     validators = [step for step in nodes if step.id in validator_ids and step.managed]
-    absent = [step for step in validators if _will_install(decisions[step.id])]
+    absent = [step for step in validators if (repair := decisions[step.id].repair) and repair.verb == "install"]
     other_nodes = [step for step in nodes if step not in absent and (not step.managed or decisions[step.id].records)]
     return validators, absent, other_nodes
 
@@ -104,10 +102,6 @@ def _chain_groups(
     """Cut `order` into groups of `size`, and return for each absent validator the group before its own."""
     groups = [tuple(order[start : start + size]) for start in range(0, len(order), size)]
     return {step.id: earlier for earlier, group in pairwise(groups) for step in group if step in absent}
-
-
-def _will_install(decision: Decision) -> bool:
-    return decision.repair is not None and decision.repair.verb == "install"
 
 
 def find_forgetful_nodes(

@@ -14,7 +14,6 @@ from typing import Any
 
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
-from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import GivenSecrets
 from bevel_tui.platforms.common.pod_policy import extend_policy, read_policy
 from bevel_tui.records.labels import is_ours
@@ -32,11 +31,11 @@ def stamp_secret(secret: Object) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:LENGTH]
 
 
-def has_old_secrets(proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, installed: Record) -> bool:
+def has_old_secrets(proposal: Proposal, step: ReleaseStep, installed: Record) -> bool:
     """Whether a release was installed with other secret variables than its Secret has, or will have in this run."""
     if step.env_secret is None:
         return False
-    secret = cluster.get(step.env_secret)
+    secret = proposal.running.get(step.cluster, step.env_secret)
     if secret is None:
         return True
     for source in (other for other in proposal.plan.steps if isinstance(other, SecretStep) and other.id in step.needs):

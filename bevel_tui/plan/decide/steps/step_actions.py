@@ -19,7 +19,7 @@ from bevel_tui.plan.decide.steps.object_actions import (
     decide_after_releases,
     decide_object,
     defer_for_sources,
-    followed_files,
+    read_followed_files,
 )
 from bevel_tui.plan.decide.steps.secret_variables import has_old_secrets
 from bevel_tui.plan.ownership import select_reachable
@@ -64,14 +64,13 @@ def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[st
     running, decisions = proposal.running, dict(earlier)
     charts = running.answer(PlannedCharts(proposal, tuple(select_releases(steps))))
     running.answer(GivenSecrets())  # asked early, so that it costs the rules below no round
-    observed = {name: RunningCluster(running, name) for name in running.clusters}
 
     def decide_alone(step: Step) -> Decision | None:
         if isinstance(step, ReleaseStep):
-            return _decide_release(proposal, observed, step, charts[step.id])
-        return decide_object(proposal, observed, step)
+            return _decide_release(proposal, step, charts[step.id])
+        return decide_object(running, step)
 
-    for decide_step in (decide_alone, partial(decide_after_releases, proposal, observed, decisions)):
+    for decide_step in (decide_alone, partial(decide_after_releases, proposal, decisions)):
         for step, decision in pair_each(decide_step, steps):
             # in the order of the plan, because a release waits if the source of a followed file will change
             if decision is not None and isinstance(step, ReleaseStep):
@@ -81,14 +80,11 @@ def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[st
     return decisions
 
 
-def _decide_release(
-    proposal: Proposal, observed: Mapping[str, RunningCluster], step: ReleaseStep, located: LocatedChart
-) -> Decision:
-    cluster = observed[step.cluster]
-    records = cluster.records(str(step.namespace), step.release)
+def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart) -> Decision:
+    cluster, records = RunningCluster(proposal.running, step.cluster), proposal.running.revisions(step)
     if keeps_values(step, records):
         return _decide_kept_release(proposal, cluster, step, records, located)
-    foreign_repair = foreign_releases.choose_action(proposal, cluster, step, records)
+    foreign_repair = foreign_releases.choose_action(proposal, step)
     if foreign_repair is not None:
         return Decision(foreign_repair.action, foreign_repair.cause, True, foreign_repair, records, located)
     if records and records[-1].status == "deployed":
@@ -96,27 +92,22 @@ def _decide_release(
             return Decision(FOUND_AGAIN.action, FOUND_AGAIN.cause, False, FOUND_AGAIN, records, located)
         with contextlib.suppress(BevelError):  # asked early, so that the digests are not computed for each round
             cluster.find_all(list_rendered(step, with_hooks=False))
-    return _decide_own_release(proposal, observed, step, records, located)
+    return _decide_own_release(proposal, cluster, step, records, located)
 
 
 def _decide_own_release(
-    proposal: Proposal,
-    observed: Mapping[str, RunningCluster],
-    step: ReleaseStep,
-    records: tuple[Record, ...],
-    located: LocatedChart,
+    proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], located: LocatedChart
 ) -> Decision:
     """Return the decision for a release that bevel-tui has installed, or will."""
-    cluster = observed[step.cluster]
-    files = followed_files(proposal, observed, step) if records else None
-    compared = compare_release(proposal, cluster, step, records, located, files)
+    files = read_followed_files(proposal, step) if records else None
+    compared = compare_release(proposal, step, located, files)
     network = proposal.shared.owner(step, proposal.plan.network_name)
     situation = find_situation(records, digest=compared.digest, network=network, now=proposal.running.time)
     cause, ready = "", False
     if situation == "same":
         situation, cause, ready = _examine_unchanged(proposal, cluster, step, records, compared)
     own_repair = TABLE[situation, hooks_of(step.expects)]
-    repair = foreign_releases.defer_to_gitops(cluster, step, own_repair)
+    repair = foreign_releases.defer_to_gitops(proposal.running, step, own_repair)
     decision = Decision(repair.action, repair.cause, ready, repair, records, located, compared.digest, files=files)
     if repair is not own_repair:
         return replace(decision, digest=records[-1].digest)
@@ -135,7 +126,7 @@ def _examine_unchanged(
     damage, ready = inspect_objects(cluster, step, records)
     if damage := damage or changed_workload(cluster, step, records):
         return "damaged", f"it is installed, but {damage}", ready
-    if has_old_secrets(proposal, cluster, step, records[-1]):
+    if has_old_secrets(proposal, step, records[-1]):
         return "different", "a secret in its `env` has changed", False
     if compared.corrections and proposal.command.corrections:
         return "different", "this version of bevel-tui corrects it", False
@@ -156,7 +147,7 @@ def _decide_kept_release(
     """Return the decision for a release of an existing organization, which another program deployed."""
     kept_release = decide_kept_release(proposal, observed, step, records, located.version)
     repair, cause, ready = kept_release.repair, kept_release.cause, not kept_release.installed_here
-    if repair is not None and repair.word == "unchanged" and kept_release.installed_here:
+    if repair is not None and repair.action == "none" and kept_release.installed_here:
         damage, ready = inspect_objects(observed, kept_release.step, records)
         damage = damage or changed_workload(observed, kept_release.step, records, adopted=True)
         if damage:

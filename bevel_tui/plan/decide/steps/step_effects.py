@@ -8,7 +8,7 @@ from dataclasses import replace
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
 from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
-from bevel_tui.plan.decide.decision import NOTHING, Decision, may_change
+from bevel_tui.plan.decide.decision import Decision, may_change, pair_releases
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.manual_changes import describe_overwritten, is_stopped, list_changes, restarts_pods
@@ -17,7 +17,7 @@ from bevel_tui.plan.running.node_volumes import NodeVolume, list_volumes, plan_i
 from bevel_tui.plan.running.running import pair_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.volume_marks import Images
-from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.plan.step_queries import find_gateway, list_rendered, select_releases
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
@@ -25,7 +25,7 @@ from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.changed_objects import ADDED, describe_fields, name_object
 from bevel_tui.records.snapshot import ChangedObject
-from bevel_tui.records.steps import AddressStep, ReleaseStep, Step
+from bevel_tui.records.steps import ReleaseStep, Step
 
 #: by the id of a release's step
 ManualChanges = Mapping[str, Sequence[ChangedObject]]
@@ -34,7 +34,7 @@ ManualChanges = Mapping[str, Sequence[ChangedObject]]
 def judge_step_effects(proposal: Proposal) -> Proposal:
     """Add the effects of the decided steps, their refusals, and a notice for each manual change that stays."""
     manual_changes = _find_manual_changes(proposal)
-    effects = list_step_effects(proposal, proposal.decisions, manual_changes)
+    effects = list_step_effects(proposal, manual_changes)
     notices = _describe_staying_changes(proposal, manual_changes)
     return replace(proposal, effects=(*proposal.effects, *effects)).add_notices(notices).judge(effects)
 
@@ -47,8 +47,7 @@ def _find_manual_changes(proposal: Proposal) -> ManualChanges:
         changes = list_changes(observed, str(step.namespace), newest)
         return [change for change in changes if newest.status == "deployed" or change.by]
 
-    decided = [step for step in select_releases(proposal.plan.steps) if step.id in proposal.decisions]
-    steps = [step for step in decided if proposal.decisions[step.id].records]
+    steps = [step for step, decision in pair_releases(proposal.plan.steps, proposal.decisions) if decision.records]
     return {step.id: changes for step, changes in pair_each(compare, steps)}
 
 
@@ -63,28 +62,22 @@ def _describe_staying_changes(proposal: Proposal, manual_changes: ManualChanges)
                 yield Notice(level="warning", cluster=step.cluster, text=text, code="manual-change-stays")
 
 
-def list_step_effects(
-    proposal: Proposal, decisions: Mapping[str, Decision], manual_changes: ManualChanges | None = None
-) -> list[Effect]:
-    """Return what happens to nodes, to gateways and to manual changes."""
-    manual_changes = manual_changes or {}
-    applied = [step for step in select_releases(proposal.plan.steps) if may_change(decisions.get(step.id, NOTHING))]
+def list_step_effects(proposal: Proposal, manual_changes: ManualChanges) -> list[Effect]:
+    """Return what happens to nodes, to gateways and to manual changes, and the pauses of the ledger that this causes."""
+    past, decided = proposal.former_state, pair_releases(proposal.plan.steps, proposal.decisions)
+    applied = [step for step, decision in decided if may_change(decision)]
     overwritten = [(step, change) for step in applied for change in manual_changes.get(step.id, ())]
-    nodes = _list_changed_nodes(proposal, decisions)
+    nodes = _list_changed_nodes(proposal)
     nodes += _list_repaired_nodes(proposal, applied, manual_changes, {node.step for node in nodes})
-    effects = [*_describe_nodes(proposal, decisions, nodes), *_list_gateway_restarts(proposal, decisions, overwritten)]
+    restarting = {node.step for node in nodes if node.action == "restart"}
+    effects = [
+        *list_node_effects(nodes, _list_lanes(proposal) if restarting else ()),
+        *list_pauses(past.deployed if past else proposal.network, restarting),
+        *_list_gateway_restarts(proposal, overwritten),
+    ]
     for step, change in overwritten:
         effects += describe_overwritten(step.cluster, change)
-    return effects + _list_corrections(proposal, decisions)
-
-
-def _describe_nodes(proposal: Proposal, decisions: Mapping[str, Decision], nodes: Sequence[NodeChange]) -> list[Effect]:
-    """Return what happens to the nodes, and the pauses of the ledger that their restarts cause."""
-    past, restarting = proposal.former_state, {node.step for node in nodes if node.action == "restart"}
-    return [
-        *list_node_effects(nodes, _list_lanes(proposal, decisions) if restarting else ()),
-        *list_pauses(past.deployed if past else proposal.network, restarting),
-    ]
+    return effects + _list_corrections(proposal)
 
 
 def _list_repaired_nodes(
@@ -101,19 +94,19 @@ def _list_repaired_nodes(
     return nodes
 
 
-def _list_changed_nodes(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[NodeChange]:
+def _list_changed_nodes(proposal: Proposal) -> list[NodeChange]:
     """Return the nodes that are added or removed, or that get another chart or other values."""
     past = proposal.former_state
     roles = {**(find_roles(past.applied) if past else {}), **find_roles(proposal.network)}
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
-    releases = (*list_changed_releases(proposal, decisions), *select_releases(proposal.removed))
+    releases = (*list_changed_releases(proposal, proposal.decisions), *select_releases(proposal.removed))
     steps = [step for step in releases if _is_node(step, roles)]
     volumes = list_volumes(proposal.running, (step for step in steps if step.id not in rebuilt_ids))
     former_steps = {step.id: step for step in proposal.former_steps}
     nodes = []
     for step in steps:
         own_volumes = [volume for volume in volumes if volume.step is step]
-        step_id, decision = step.id.removeprefix(PREFIX), decisions.get(step.id)
+        step_id, decision = step.id.removeprefix(PREFIX), proposal.decisions.get(step.id)
         if decision is not None and _keeps_pods(proposal, step, former_steps.get(step_id), decision):
             continue
         action = _name_action(decision, is_rebuilt=step_id in rebuilt_ids, has_volumes=bool(own_volumes))
@@ -122,9 +115,9 @@ def _list_changed_nodes(proposal: Proposal, decisions: Mapping[str, Decision]) -
     return nodes
 
 
-def _list_lanes(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[set[str]]:
+def _list_lanes(proposal: Proposal) -> list[set[str]]:
     """Return the step ids of the nodes that the deployment stops in turn."""
-    releases = {step.id: step for step in select_releases(proposal.plan.steps) if step.id in decisions}
+    releases = {step.id: step for step in select_releases(proposal.plan.steps) if step.id in proposal.decisions}
     nodes = [node for node in list_stoppable_nodes(proposal.network) if node.managed and node.id in releases]
     return [{node.id for node in lane} for lane in plan_stop_lanes(list_services(proposal.network), nodes, releases)]
 
@@ -132,12 +125,9 @@ def _list_lanes(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[s
 def list_changed_releases(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
     """Return the releases that get another chart or other values. A repair applies what is installed, and is left out."""
     changed = []
-    for step in select_releases(proposal.plan.steps):
-        decision = decisions.get(step.id)
-        if decision is None or not decision.changes:
-            continue
+    for step, decision in pair_releases(proposal.plan.steps, decisions):
         newest = decision.records[-1] if decision.records else None
-        if newest is None or newest.status != "deployed" or newest.digest != decision.digest:
+        if decision.changes and (newest is None or newest.status != "deployed" or newest.digest != decision.digest):
             changed.append(step)
     return changed
 
@@ -193,29 +183,25 @@ def _collect_images(
     return planned, opened, Images().union(*(mark.possible for mark in marks)) - opened
 
 
-def _list_gateway_restarts(
-    proposal: Proposal, decisions: Mapping[str, Decision], overwritten: Iterable[tuple[ReleaseStep, ChangedObject]]
-) -> list[Effect]:
-    updated = [step for step in list_changed_releases(proposal, decisions) if decisions[step.id].records]
+def _list_gateway_restarts(proposal: Proposal, overwritten: Iterable[tuple[Step, ChangedObject]]) -> list[Effect]:
+    decisions = proposal.decisions
+    updated: list[Step] = [step for step in list_changed_releases(proposal, decisions) if decisions[step.id].records]
     updated += [step for step, change in overwritten if restarts_pods(change)]
-    clusters = {step.cluster: None for step in updated if step.origin == "gateways" and _is_gateway(proposal, step)}
     return [
         make_effect("gateway-changes", name, f"the gateway of cluster {name} is updated; open connections may close")
-        for name in clusters
+        for name in dict.fromkeys(step.cluster for step in select_releases(updated) if _is_gateway(proposal, step))
     ]
 
 
 def _is_gateway(proposal: Proposal, step: ReleaseStep) -> bool:
-    services = {
-        each.service for each in proposal.plan.steps if isinstance(each, AddressStep) and each.cluster == step.cluster
-    }
-    return any(item.ref in services for item in step.expects)
+    gateway = find_gateway(proposal.plan.steps, step.cluster)
+    return step.origin == "gateways" and gateway is not None and gateway.service in list_rendered(step)
 
 
-def _list_corrections(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[Effect]:
+def _list_corrections(proposal: Proposal) -> list[Effect]:
     names = {
         correction.name: None
-        for decision in decisions.values()
+        for decision in proposal.decisions.values()
         if decision.changes and decision.uncorrected is None
         for correction in decision.corrections
     }

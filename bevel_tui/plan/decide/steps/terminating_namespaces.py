@@ -27,7 +27,6 @@ def is_deletion_blocked(namespace: Object) -> bool:
 def list_terminating(proposal: Proposal) -> list[NamespaceStep]:
     """Return those that are worth a wait."""
     running = proposal.running
-    steps = [step for step in proposal.plan.steps if isinstance(step, NamespaceStep)]
-    steps = [step for step in steps if step.managed and step.cluster in running.clusters]
+    steps = [step for step in proposal.plan.steps if isinstance(step, NamespaceStep) and running.is_own(step)]
     namespaces = pair_each(lambda step: KubeObject(running.namespace(step.cluster, step.namespace).manifest), steps)
     return [step for step, namespace in namespaces if namespace.is_being_deleted and not is_deletion_blocked(namespace)]
