@@ -54,9 +54,8 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
     """
     network = resolve_network(network, past)
     if past is not None:
-        past = replace(
-            past, applied=resolve_exposure(past.applied, past), founding=resolve_exposure(past.founding, past)
-        )
+        applied, founding = resolve_exposure(past.applied, past), resolve_exposure(past.founding, past)
+        past = replace(past, applied=applied, founding=founding)
     notes = check_rules(network)
     record = platform(network.platform.type)
     placed_network, network = network, without_placement(network)

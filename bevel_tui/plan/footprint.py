@@ -54,7 +54,6 @@ class Footprint:
     privileged: int = 0
 
     def __add__(self, other: Footprint) -> Footprint:
-        """Return the sum of two footprints."""
         return Footprint(*(getattr(self, f.name) + getattr(other, f.name) for f in fields(self)))
 
     @property

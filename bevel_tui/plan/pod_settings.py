@@ -172,16 +172,21 @@ def _plan_pull_secret(network: Network, step: ReleaseStep, rules: list[Rule]) ->
     login, name = build_registry_login(network), network.registry.pull_secret if network.registry else ""
     if not login or all(rule.get("pullSecret") != name for rule in rules):
         return None
+    return replace(plan_secret_beside(step, name), secret_type="kubernetes.io/dockerconfigjson", data=login)  # noqa: S106 - a type
+
+
+def plan_secret_beside(step: ReleaseStep, name: str) -> SecretStep:
+    """Return an empty Secret in the namespace of a release."""
     return SecretStep(
         id=secret_id(step.cluster, str(step.namespace), name),
         cluster=step.cluster,
         namespace=step.namespace,
+        organization=step.organization,
         managed=step.managed,
         needs=(namespace_id(step.cluster, str(step.namespace)),),
         estimate=0.1,
         name=name,
-        secret_type="kubernetes.io/dockerconfigjson",  # noqa: S106 - a type
-        data=login,
+        data=(),
     )
 
 

@@ -15,10 +15,10 @@ from bevel_tui.plan.pod_settings import is_enabled
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.monitoring import monitoring_chart
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import namespace_of, place_release
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE
 from bevel_tui.platforms.common.pod_roles import find_roles
-from bevel_tui.platforms.common.step_ids import namespace_id, release_id
+from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network, Organization
@@ -101,15 +101,9 @@ def lift_budgets(step: ReleaseStep) -> ReleaseStep:
 
 
 def _build_step(network: Network, organization: Organization, values: dict[str, object]) -> ReleaseStep:
-    namespace = namespace_of(network, organization)
     step = ReleaseStep(
-        id=release_id(organization.cluster, namespace, NAME),
-        cluster=organization.cluster,
-        namespace=namespace,
-        organization=organization.name,
-        managed=organization.managed,
-        needs=(namespace_id(organization.cluster, namespace),),
-        release=NAME,
+        **place_release(network, organization, NAME),
+        needs=(namespace_id(organization.cluster, namespace_of(network, organization)),),
         chart=NAME,
         chart_version=VERSION,
         origin="own",

@@ -10,16 +10,17 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.pod_settings import plan_secret_beside
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, POD_POLICY, extend_policy, find_purpose, read_policy
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.common.release_steps import secret_reference
-from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id, namespace_id, secret_id
+from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import ContainerSpec, KubeObject, Object, Workload
 from bevel_tui.records.pods import Role
-from bevel_tui.records.steps import ObjectRef, ReleaseStep, SecretStep, SecretValue, Step
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, SecretValue, Step
 
 Stated = Mapping[str, str | SecretRef]
 
@@ -72,7 +73,7 @@ def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step
     step = replace(step, values=extend_policy(step.values, variables=variables), earlier=())
     if not secrets:
         return [step]
-    secret = _plan_secret(step, secret_name, secrets)
+    secret = replace(plan_secret_beside(step, secret_name), data=tuple(secrets.items()))
     reference = ObjectRef("v1", "Secret", secret_name, step.namespace)
     return [secret, replace(step, needs=(*step.needs, secret.id), env_secret=reference)]
 
@@ -98,17 +99,3 @@ def _refuse_planned(step: ReleaseStep, stated: Stated, container: ContainerSpec,
             details=tuple(f"env.{name}: bevel-tui sets it for {step.chart}" for name in conflicts),
             remedy="Remove these variables from the preset.",
         )
-
-
-def _plan_secret(step: ReleaseStep, name: str, secrets: Mapping[str, SecretValue]) -> SecretStep:
-    return SecretStep(
-        id=secret_id(step.cluster, str(step.namespace), name),
-        cluster=step.cluster,
-        namespace=step.namespace,
-        organization=step.organization,
-        managed=step.managed,
-        needs=(namespace_id(step.cluster, str(step.namespace)),),
-        estimate=0.1,
-        name=name,
-        data=tuple(secrets.items()),
-    )

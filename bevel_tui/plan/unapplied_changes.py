@@ -21,7 +21,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import grown_ports, predict_facts
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.proposal import Planner
+from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import given_ports
@@ -51,10 +51,11 @@ READ_ONCE = {
 _LEDGER_SECTIONS = ("platform", "organizations", "vault")
 
 Steps = Mapping[str, Step]
+_Planner = Callable[[Network, PermanentFacts | None], Plan]
 
 
 def list_unapplied_changes(
-    past: PermanentFacts, wanted: Network, effects: Sequence[Effect] = (), planner: Planner = build
+    past: PermanentFacts, wanted: Network, effects: Sequence[Effect] = (), planner: _Planner = build
 ) -> Iterator[Effect]:
     """Yield an effect for each change that would be lost. `effects` are those that other rules have found."""
     if any(effect.kind in ("found", "never") for effect in effects):
@@ -79,7 +80,7 @@ def _select_losable(changes: Sequence[ChangedField], wanted: Network) -> Sequenc
 
 
 def _compare_plans(
-    planner: Planner, past: PermanentFacts, wanted: Network, changes: Sequence[ChangedField], moved: set[str]
+    planner: _Planner, past: PermanentFacts, wanted: Network, changes: Sequence[ChangedField], moved: set[str]
 ) -> Iterator[Effect]:
     if not changes:
         return
@@ -127,7 +128,7 @@ def _judge_ignored(change: ChangedField, reached: Sequence[Step], undone: Steps)
         yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
 
-def _plan_steps(planner: Planner, past: PermanentFacts, network: Network | None) -> Steps | None:
+def _plan_steps(planner: _Planner, past: PermanentFacts, network: Network | None) -> Steps | None:
     """The steps by id, or None for a network that cannot be planned."""
     if network is None or any(map(rules.is_refusal, rules.problems(network))):
         return None

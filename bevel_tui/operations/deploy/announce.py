@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Literal
 
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
@@ -10,12 +10,12 @@ from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_s
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
-from bevel_tui.plan.decide.decision import list_available_corrections, may_change
+from bevel_tui.plan.decide.decision import list_available_corrections, may_change, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.steps import Step
 
 
 def announce_steps(run: Run, proposal: Proposal) -> None:
@@ -40,22 +40,19 @@ def announce_decisions(run: Run, proposal: Proposal) -> None:
     run.adopt(proposal)
     if proposal.decisions or proposal.error is None:
         _add_further_steps(run, proposal)
-    if run.progress.results:  # the gateways are installed, and the charts were named before that
-        return
-    placeholders = list(_list_placeholder_releases(run, proposal))
+    if not run.progress.results:  # otherwise the gateways are installed, and the charts were named before that
+        _name_placeholders(run, proposal)
+
+
+def _name_placeholders(run: Run, proposal: Proposal) -> None:
+    decided = pair_releases(proposal.plan.steps, proposal.decisions)
+    placeholders = [step for step, decision in decided if decision.located and decision.located.is_placeholder]
     if not placeholders:
         return
     text = f"bevel-tui uses placeholder charts for: {', '.join(sorted({step.chart for step in placeholders}))}."
     if any(step.origin == "ledger" for step in placeholders):
         text += " New rehearsals use Bevel's charts after `bevel-tui doctor` has downloaded them."
     run.emit(Notice(text=text))
-
-
-def _list_placeholder_releases(run: Run, proposal: Proposal) -> Iterator[ReleaseStep]:
-    for name, decision in proposal.decisions.items():
-        step = run.progress.steps.get(name)
-        if isinstance(step, ReleaseStep) and decision.located and decision.located.is_placeholder:
-            yield step
 
 
 def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
@@ -65,15 +62,11 @@ def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
         run.emit(Notice(level=level, text=str(effect), code=effect.code or None, is_effect=True))
 
 
-def _has_ledger_releases(proposal: Proposal) -> bool:
-    """A network without records may still run."""
-    decisions = (proposal.decisions.get(step.id) for step in proposal.plan.steps if step.organization is not None)
-    return any(decision is not None and decision.records for decision in decisions)
-
-
 def announce_effects(run: Run, proposal: Proposal) -> None:
     """Say what happens to a network that exists, and which corrections it still lacks afterwards."""
-    if proposal.former_state is None and not _has_ledger_releases(proposal):
+    decided = pair_releases(proposal.plan.steps, proposal.decisions)
+    has_releases = any(step.organization is not None and decision.records for step, decision in decided)
+    if proposal.former_state is None and not has_releases:  # a network without records may still run
         return
     # without records, an effect also states who has access, which is no news if nothing changes
     if proposal.running.has_records or any(map(may_change, proposal.decisions.values())):

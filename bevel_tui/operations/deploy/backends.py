@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.connect_clusters import Connect, connect_client
@@ -68,9 +68,7 @@ class Backends:
     """
 
     connect: Connect = connect_client
-    driver: Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]] = field(default=_choose_driver)
-    charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = field(
-        default=choose_charts
-    )
-    reach: Callable[[Network, RunOptions], Reachability] = field(default=_make_reach)
-    members: MemberSource = field(default=_read_members)
+    driver: Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]] = _choose_driver
+    charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = choose_charts
+    reach: Callable[[Network, RunOptions], Reachability] = _make_reach
+    members: MemberSource = _read_members

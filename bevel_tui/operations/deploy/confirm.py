@@ -6,8 +6,6 @@ from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.clusters.observe import apply_rule
-from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.operations.deploy.propose import make_proposal
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -56,22 +54,18 @@ async def confirm_steps(ctx: RunContext) -> None:
     await decide_steps_again(ctx)
     if ctx.proposal.command.plan is not None:  # a plan of the caller has no effects
         return
-    running = begin_observation(ctx.network, ctx.clusters)
-    proposal = replace(ctx.proposal, running=running, decisions=ctx.decisions)
 
     def judge(current: Proposal) -> None:
         judged = judge_step_effects(current)
         judged.enforce()
         require_consent(judged)
 
-    await apply_rule(judge, proposal, ctx.clusters, list_step_readers(ctx.tools))
+    await ctx.evaluate(judge, list_step_readers(ctx.tools))
 
 
 async def decide_steps_again(ctx: RunContext, only: str | None = None) -> None:
     """Decide all steps again, or `only` one, after something has changed the clusters. Raises BevelError."""
-    proposal = replace(ctx.proposal, running=begin_observation(ctx.network, ctx.clusters), decisions=ctx.decisions)
-    rule = partial(add_decisions, only=only)
-    decisions = (await apply_rule(rule, proposal, ctx.clusters, list_step_readers(ctx.tools))).decisions
+    decisions = (await ctx.evaluate(partial(add_decisions, only=only), list_step_readers(ctx.tools))).decisions
     ctx.emit.hide(list_kept_secrets(decisions))
     if only is None:
         ctx.decisions = dict(decisions)

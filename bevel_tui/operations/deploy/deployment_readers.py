@@ -8,12 +8,11 @@ from functools import partial
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers
-from bevel_tui.operations.deploy.admission.review import find_obstacles
-from bevel_tui.operations.deploy.install.render_check import render_each_chart
 from bevel_tui.operations.deploy.plan_readers import list_readers
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.operations.deploy.step_readers import list_step_readers
+from bevel_tui.plan.decide.decision import list_unsettled
 from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import AdmissionTrial
@@ -41,5 +40,11 @@ def list_deployment_readers(
 async def _try_admission(tools: StepTools, question: AdmissionTrial) -> list[Obstacle]:
     """Before an execution, every chart is rendered once, so that an error in one is found before the first change."""
     proposal = question.proposal
+    if not list_unsettled(proposal.decisions):
+        return []
+    # they load the knowledge of the diagnosis
+    from bevel_tui.operations.deploy.admission.review import find_obstacles
+    from bevel_tui.operations.deploy.install.render_check import render_each_chart
+
     rendered = await render_each_chart(proposal, tools) if proposal.command.scope == "execution" else {}
     return await find_obstacles(proposal, tools, rendered)

@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.local.containers import delete_clusters
+from bevel_tui.clusters.local_networks import LocalNetwork, find_local_network, locate_kubeconfig
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
 from bevel_tui.clusters.state import recorded_state
+from bevel_tui.clusters.state.find_networks import find_networks
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.announce import emit_effects
 from bevel_tui.operations.deploy.confirm import confirm_proposal
 from bevel_tui.operations.deploy.propose import list_used_clusters, make_proposal
-from bevel_tui.operations.deploy.remove import left_after_destroy
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
-from bevel_tui.operations.deploy.remove.local_clusters import purge_local_clusters
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE
@@ -21,17 +22,19 @@ from bevel_tui.operations.deploy.running.founding_record import settle_before_re
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.removals import records_id
-from bevel_tui.plan.decide.steps.staying_releases import list_installed_releases
+from bevel_tui.plan.decide.removals import list_installed_releases, records_id
 from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order
-from bevel_tui.records.events import Notice
-from bevel_tui.records.steps import DnsStep
+from bevel_tui.plan.running.running import select_each
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.records.effects import OTHERS_STAY
+from bevel_tui.records.events import DATA_KEPT, Notice
+from bevel_tui.records.steps import DnsStep, Step
 from bevel_tui.tasks import gather_all
 
 
 async def destroy_network(run: Run) -> bool:
     """Run a removal. Return False if it was stopped before any change. Raises BevelError."""
-    if await purge_local_clusters(run):
+    if await _purge_local_clusters(run):
         return True
     proposal = await run.cancel.unless_stopped(_observe_and_decide(run))
     if proposal is None:
@@ -59,11 +62,11 @@ async def execute(run: Run, proposal: Proposal) -> None:
     """Remove the steps under the Leases, and then the network's records. Raises BevelError."""
     run.proposal, steps = proposal, proposal.all_steps
     for text in proposal.staying:
-        run.emit(Notice(level="warning", text=text))
+        run.warn(text)
     changing = {cluster_of(step) for step in proposal.removed} | set(_list_emptied_clusters(proposal))
     if not changing and not proposal.staying:
         run.emit(Notice(text="No part of this network is installed."))
-        await left_after_destroy.report_ledger_data(run, steps)
+        await _report_ledger_data(run, steps)
         return
     secrets = Secrets.resolve([step for step in proposal.removed if isinstance(step, DnsStep)])
     run.emit.hide(secrets.values())
@@ -71,29 +74,26 @@ async def execute(run: Run, proposal: Proposal) -> None:
     async with hold_leases(run, changing):
         await confirm_proposal(run, changing)
         for text in loss_gate.describe_kept(each for each in run.proposal.refusals if each not in proposal.refusals):
-            run.emit(Notice(level="warning", text=text))
+            run.warn(text)
         if not run.options.purge_data:
             await settle_before_removal(run)
         order = removal_order(steps)
-        removal = Removal(run, driver, list_installed_releases(proposal.running, order), run.proposal.permit)
+        removal = Removal(
+            run, driver, list_installed_releases(proposal.running, order), run.proposal.permit, run.cancel
+        )
         await removal.carry_out(order, removal_needs(steps))
         if all(result.outcome in DONE for result in run.progress.results.values()):
             emptied = changing.intersection(_list_emptied_clusters(run.proposal))
-            last_inventory = recorded_state.select_inventory(
-                [proposal.running.records_in(name) for name in run.clusters]
-            )
+            last_inventory = recorded_state.select_inventory(list(map(proposal.running.records_in, run.clusters)))
             await gather_all(_delete_network_records(run, run.clusters[name], last_inventory) for name in emptied)
-            await left_after_destroy.report(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
+            await _report_remains(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
 
 
 def _list_emptied_clusters(proposal: Proposal) -> list[str]:
     """Return the clusters whose inventory is deleted. With a purge, a founding record counts too."""
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
-    stored = {
-        name: proposal.running.records_in(name)
-        for name in proposal.running.clusters
-        if records_id(name) not in kept_ids
-    }
+    running = proposal.running
+    stored = {name: running.records_in(name) for name in running.clusters if records_id(name) not in kept_ids}
     return [name for name, each in stored.items() if each.inventory or (each.founding and proposal.command.purge)]
 
 
@@ -104,3 +104,59 @@ async def _delete_network_records(run: Run, access: ConnectedCluster, last_inven
         if not has_founding and proposal.former_record is not None and not run.options.purge_data:
             await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_record, name))
         await delete_records(access, name, proposal.permit, last_inventory)
+
+
+async def _report_remains(run: Run, steps: tuple[Step, ...], kept: frozenset[str]) -> None:
+    """Send a notice for each kind of object that a removal of `steps` has left. Others need the `kept` ones. Raises BevelError."""
+    if others := [organization.name for organization in run.network.organizations if not organization.managed]:
+        run.emit(Notice(text=f"Nothing of {', '.join(others)} was removed.", code=OTHERS_STAY))
+    await _report_ledger_data(run, steps)
+    for step in steps:
+        if not isinstance(step, DnsStep) or step.id in kept:
+            continue
+        if step.managed and step.mode == "manual" and step.update is None:
+            text = (
+                f"DNS: delete the records for {step.domain} that point to this network. "
+                "Otherwise, the next owner of the address could receive their traffic."
+            )
+            if not run.options.purge_data:
+                text += " A deployment that resumes the network shows the records for its new address."
+            run.emit(Notice(cluster=step.cluster, text=text))
+
+
+async def _report_ledger_data(run: Run, steps: tuple[Step, ...]) -> None:
+    """Send a notice with the namespaces that still contain ledger data. Raises BevelError."""
+    if run.options.purge_data:
+        return
+    ledger = [step for step in select_releases(steps) if step.origin == "ledger"]
+    holders = await run.evaluate(lambda running: select_each(running.has_data, filter(running.is_own, ledger)))
+    if names := dict.fromkeys(f"{step.cluster}/{step.namespace}" for step in holders):
+        text = (
+            f"Ledger data stays in {', '.join(names)}: volumes, keys and genesis. The next deployment reuses this data."
+        )
+        run.emit(Notice(text=text, code=DATA_KEPT))
+
+
+async def _purge_local_clusters(run: Run) -> bool:
+    """Delete local clusters if the run purges all that they hold, and return whether it did. Raises BevelError.
+
+    That is faster than emptying them, and works while they are stopped.
+    """
+    local = find_local_network(run.network) if run.options.purge_data else None
+    if local is None or not all(organization.managed for organization in run.network.organizations):
+        return False
+    if others := await _list_other_networks(local):
+        run.warn(f"The local clusters stay, because they also have network {', '.join(others)}.")
+        return False
+    run.started(())
+    await delete_clusters(local)
+    run.emit(
+        Notice(text=f"Deleted the local clusters ({', '.join(local.clusters)}) with their data, and their registry.")
+    )
+    return True
+
+
+async def _list_other_networks(local: LocalNetwork) -> list[str]:
+    kubeconfig = locate_kubeconfig(local.name)
+    networks = (await find_networks(None, (), str(kubeconfig))).networks if kubeconfig.exists() else ()
+    return sorted({network.name for network in networks} - {local.name})

@@ -10,13 +10,13 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.dns.addresses import gateway_of
-from bevel_tui.operations.deploy.dns.dns_step import find_dns_obstacle, service_of
+from bevel_tui.operations.deploy.dns.dns_step import find_dns_obstacle, name_service
 from bevel_tui.operations.deploy.propose import make_command, make_proposal
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.step_queries import get_gateway_of
 from bevel_tui.reachability.dns.terraform import detect_provider
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
@@ -52,13 +52,9 @@ def _list_own_domains(plan: Plan) -> list[DnsStep]:
 async def _read_domain_state(
     network: Network, plan: Plan, access: ConnectedCluster, reach: Reachability, step: DnsStep
 ) -> DomainState:
-    gateway = gateway_of(plan, step)
+    gateway = get_gateway_of(plan.steps, step)
     state = DomainState(
-        cluster=step.cluster,
-        domain=step.domain,
-        mode=step.mode,
-        service=service_of(plan.steps, step) if gateway.service.kind == "Service" else None,
-        context=access.context,
+        cluster=step.cluster, domain=step.domain, mode=step.mode, service=name_service(gateway), context=access.context
     )
     with explain_api_errors(access.client):
         service = KubeService(await read_gateway_service(access.client.get, gateway))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.options import RunOptions
@@ -14,7 +15,7 @@ from bevel_tui.plan.decide.steps.permissions import judge_permissions
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import Answer
 
-_TOPIC = "clusters"
+_answer = partial(Answer, topic="clusters")
 
 
 async def examine_clusters(network: Network, options: RunOptions) -> list[Answer]:
@@ -28,31 +29,20 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
     except BevelError as error:
         summary = " ".join((error.message, *error.details))
         if error.code is Code.ACCESS_DENIED:
-            return [Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)]
+            return [_answer(subject="permissions", status="failed", summary=summary, remedy=error.remedy)]
         summary = f"not tried: {summary}"
-        return [Answer(topic=_TOPIC, subject="admission", status="warning", summary=summary, remedy=error.remedy)]
+        return [_answer(subject="admission", status="warning", summary=summary, remedy=error.remedy)]
 
 
 async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer]:
     answers = []
-    error = (await apply_rule(judge_permissions, replace(proposal, rejection=None), tools.clusters)).rejection
-    if error is not None:
+    if error := (await apply_rule(judge_permissions, replace(proposal, rejection=None), tools.clusters)).rejection:
         summary = "; ".join(error.details) or error.message
+        answers.append(_answer(subject="permissions", status="failed", summary=summary, remedy=error.remedy))
+    for obstacle in proposal.obstacles:
+        summary, status = f"{obstacle.problem.cause} [{obstacle.code}]", "failed" if obstacle.is_certain else "warning"
         answers.append(
-            Answer(topic=_TOPIC, subject="permissions", status="failed", summary=summary, remedy=error.remedy)
+            _answer(subject=obstacle.cluster, status=status, summary=summary, remedy=obstacle.problem.remedy)
         )
-    obstacles = proposal.obstacles
-    for obstacle in obstacles:
-        answers.append(
-            Answer(
-                topic=_TOPIC,
-                subject=obstacle.cluster,
-                status="failed" if obstacle.is_certain else "warning",
-                summary=f"{obstacle.problem.cause} [{obstacle.code}]",
-                remedy=obstacle.problem.remedy,
-            )
-        )
-    clear = [name for name in tools.clusters if all(obstacle.cluster != name for obstacle in obstacles)]
-    return answers + [
-        Answer(topic=_TOPIC, subject=name, status="ok", summary="refuses nothing that was tried") for name in clear
-    ]
+    clear = [name for name in tools.clusters if all(obstacle.cluster != name for obstacle in proposal.obstacles)]
+    return answers + [_answer(subject=name, status="ok", summary="refuses nothing that was tried") for name in clear]

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterable
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
@@ -30,14 +31,14 @@ from bevel_tui.operations.deploy.run.network_records import (
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.running import founding_record, volumes
-from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.step_effects import list_changed_releases
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.steps import CheckStep, HandoffStep, Step
+from bevel_tui.records.steps import CheckStep, Step
 from bevel_tui.tasks import gather_all
 
 
@@ -48,11 +49,8 @@ async def execute(run: Run, proposal: Proposal) -> None:
     announce_network_changes(run, proposal)
     changing_clusters = _find_changing_clusters(ctx) | set(proposal.revoking.values())
     is_changing = bool(changing_clusters or proposal.removals.steps)
-    record = await evaluate(
-        lambda running: founding_record.begin_record(proposal, running, is_changing=is_changing),
-        proposal.running,
-        run.clusters,
-    )
+    begin_record = partial(founding_record.begin_record, proposal, is_changing=is_changing)
+    record = await evaluate(begin_record, proposal.running, run.clusters)
     outdated_records = find_outdated_records(proposal, record, ctx.checks.pending_mark)
     if not is_changing and not are_facts_outdated(proposal, outdated_records):
         outdated_records = {}
@@ -95,9 +93,7 @@ async def _change_clusters(
             run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
         )
         marked_clusters = await _mark_pending(run, ctx, names)
-        changing_steps = [
-            step for step in run.plan.steps if step.id in ctx.decisions and may_change(ctx.decisions[step.id])
-        ]
+        changing_steps = _list_changing_steps(ctx)
         is_complete = False
         try:
             await begin_revocations(run)
@@ -139,14 +135,13 @@ async def _finish_revocations(run: Run) -> None:
 
 
 def _find_changing_clusters(ctx: RunContext) -> set[str]:
-    """Return the clusters in which steps will change, remove or repair something."""
     changing_clusters = {cluster_of(step) for step in ctx.proposal.removed}
     changing_clusters |= {ctx.progress.steps[name].cluster for name in ctx.proposal.repairs}
-    for name, decision in ctx.decisions.items():
-        if may_change(decision):
-            step = ctx.progress.steps[name]
-            changing_clusters.add(step.target_cluster if isinstance(step, HandoffStep) else step.cluster)
-    return changing_clusters
+    return changing_clusters.union(map(cluster_of, _list_changing_steps(ctx)))
+
+
+def _list_changing_steps(ctx: RunContext) -> list[Step]:
+    return [step for step in ctx.plan.steps if may_change(ctx.decisions.get(step.id, NOTHING))]
 
 
 async def _delete_dead_lease(access: ConnectedCluster, network: str) -> None:
@@ -176,15 +171,15 @@ async def _clear_marks(run: Run, ctx: RunContext, marked: frozenset[str]) -> Non
 
 async def _apply_changes(run: Run, ctx: RunContext) -> None:
     """Remove the objects that must make room, carry out the plan, then remove the others. Stop at the first failure."""
-    from bevel_tui.operations.deploy.remove.destroy import Removal, found_releases
+    from bevel_tui.operations.deploy.remove.destroy import Removal, read_installed_releases
 
     removal_ids = {step.id for step in ctx.proposal.removed}
     if not removal_ids:
         await execute_plan(run, ctx, gateways_first.list_remaining_steps(ctx))
         return
     removals = run.proposal.removals
-    installed_releases = await found_releases(run, removals.steps)
-    removal = Removal(run, ctx.tools.driver, installed_releases, run.proposal.permit, kept=removals.kept)
+    installed_releases = await read_installed_releases(run, removals.steps)
+    removal = Removal(run, ctx.tools.driver, installed_releases, run.proposal.permit, run.cancel, removals.kept)
     early_steps = tuple(step for step in removals.early if step.id in removal_ids)
     late_steps = tuple(step for step in removals.late if step.id in removal_ids)
     if early_steps:

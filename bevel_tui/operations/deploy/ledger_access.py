@@ -32,6 +32,7 @@ from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.labels import FOR_CONTRACTS, network_labels
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
+from bevel_tui.tasks import gather_or_stop
 
 #: how many requests for the members may run into the preset's timeout, one after the other
 _MEMBER_TIMEOUTS = 6
@@ -93,7 +94,7 @@ class ClusterLedger(ClusterPods):
                 None if pem is None else Trust(pem, endpoint.certificate_names, tokens.get(endpoint.id)),
             )
 
-        return list(await asyncio.gather(*map(reach, endpoints)))
+        return list(await gather_or_stop(*map(reach, endpoints)))
 
     async def lines(self, command: PodCommand) -> AsyncGenerator[str]:
         """Yield what a command prints, while it runs, and delete its pod. Raises PodUnavailable."""
@@ -151,11 +152,6 @@ class ClusterLedger(ClusterPods):
         """Create or update an object."""
         with self._use_client(cluster) as client:
             await client.apply(self._add_labels(obj), force=True)
-
-    async def delete_object(self, cluster: str, ref: ObjectRef) -> None:
-        """Delete an object if it exists."""
-        with self._use_client(cluster) as client:
-            await client.delete(ref)
 
     @contextmanager
     def _use_client(self, cluster: str) -> Iterator[ClusterClient]:

@@ -14,7 +14,6 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.survey.permissions import find_missing_rights
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
-from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decision import Decision
@@ -48,21 +47,18 @@ _DIAGNOSED = {
 }
 
 
-async def find_missing_roles(
-    network: Network, options: RunOptions | None = None, *, parts: Backends | None = None
-) -> dict[str, str]:
+async def find_missing_roles(network: Network, options: RunOptions | None = None) -> dict[str, str]:
     """Return one YAML stream for each cluster in which the user lacks permissions, for ``kubectl auth reconcile``.
 
     It has the missing namespaces, the roles, and their bindings to the user. The permissions are those for a first
     deployment and all later commands, so the clusters' releases and Secrets are not read. They never include the
     creation of the namespaces. Raises BevelError if a cluster cannot be used.
     """
-    options, backends = options or RunOptions(), parts or Backends()
     steps = [step for step in build(read_versions(network)).steps if _changes_own_cluster(step)]
     decisions = {step.id: Decision("create", "") for step in steps if not isinstance(step, NamespaceStep)}
     permissions = needed_permissions(steps, decisions)
     manifests: dict[str, str] = {}
-    async with open_clusters(network, permissions, options.kubeconfig, backends.connect) as clusters:
+    async with open_clusters(network, permissions, (options or RunOptions()).kubeconfig) as clusters:
         for cluster, access in clusters.items():
             own_steps = [step for step in steps if step.cluster == cluster]
             with explain_api_errors(access.client):

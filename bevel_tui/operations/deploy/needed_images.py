@@ -18,6 +18,7 @@ from bevel_tui.clusters.helm.render_release import render_release
 from bevel_tui.gateways.chart_versions import CHARTS
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import list_job_rules
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common import pod_policy
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Object, Workload
@@ -50,11 +51,7 @@ async def list_images(
     network: Network, releases: Sequence[ReleaseStep], charts: ReleaseCharts, driver: HelmDriver
 ) -> tuple[NeededImage, ...]:
     """Return the images of the releases, and of the Jobs that bevel-tui starts later. Raises BevelError for a chart."""
-    samples = {
-        _describe_containers(step): step
-        for step in releases
-        if any(item.ref.kind in pod_policy.WORKLOADS for item in step.expects)
-    }
+    samples = {_describe_containers(step): step for step in releases if list_rendered(step, *pod_policy.WORKLOADS)}
     limit = asyncio.Semaphore(_PROCESSES)
 
     async def read_release(step: ReleaseStep) -> list[NeededImage]:

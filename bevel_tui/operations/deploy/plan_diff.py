@@ -61,11 +61,8 @@ class Difference:
     wanted: str | None
 
     def __str__(self) -> str:
-        return f"{self.path}: {_format_value(self.observed)} -> {_format_value(self.wanted)}"
-
-
-def _format_value(value: str | None) -> str:
-    return "(absent)" if value is None else value
+        observed, wanted = ("(absent)" if value is None else value for value in (self.observed, self.wanted))
+        return f"{self.path}: {observed} -> {wanted}"
 
 
 async def release_differences(
@@ -268,7 +265,7 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
 async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:
     state_refusals = [refusal for refusal in proposal.refusals if refusal.is_about_state]
     loss_gate.enforce(v for v in state_refusals if v.effect.action in {"use-genesis", "use-unfinished", "change-part"})
-    changes = [*map(_describe_refusal, state_refusals), *_destructive_changes(proposal)]
+    changes = [*map(_describe_refusal, state_refusals), *_list_destructive_changes(proposal)]
     for missing in external_dns_credentials.find(proposal):
         cause = f"{missing.cause}. {external_dns_credentials.advise([missing])}"
         changes.append(Change(missing.step, "refuse", cause, "refuse"))
@@ -333,9 +330,7 @@ def _describe_refusal(refusal: Refusal) -> Change:
     )
 
 
-def _destructive_changes(proposal: Proposal) -> list[Change]:
-    """Return the changes of the preset that would destroy data."""
-    destructive_changes = []
+def _list_destructive_changes(proposal: Proposal) -> Iterator[Change]:
     for effect in proposal.effects:
         if not effect.is_guarded:
             continue
@@ -344,10 +339,7 @@ def _destructive_changes(proposal: Proposal) -> list[Change]:
         group: Group = "change" if is_allowed else "refuse"
         differences = (Difference(effect.path, effect.before, effect.after),) if effect.path else ()
         needs = "" if effect.kind == "never" or is_allowed else effect.name
-        destructive_changes.append(
-            Change(effect.path or effect.subject, action, effect.reason, group, differences, needs, is_effect=True)
-        )
-    return destructive_changes
+        yield Change(effect.path or effect.subject, action, effect.reason, group, differences, needs, is_effect=True)
 
 
 def _removal_change(proposal: Proposal, step: Step) -> Change:

@@ -25,10 +25,8 @@ from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.proposal import Command, CommandName, Planner, Proposal, Scope
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, list_own_clusters
-from bevel_tui.plan.removal_order import cluster_of, removal_order
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.steps import CheckStep, ReleaseStep
 from bevel_tui.tasks import gather_all
 
 
@@ -52,16 +50,11 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
 
 def list_used_clusters(network: Network, command: Command) -> set[str]:
     """Return the clusters that a command connects to. Raises BevelError(PRESET_INVALID) before any of them is asked."""
-    plan = command.plan
-    if plan is None:
+    if command.plan is None:
         check_rules(resolve_network(network, None))
         names = list_own_clusters(network)
-    elif command.goal.runs_preset:
-        names = {cluster for step in plan.steps if step.managed for cluster in acting_in(step)}
-    elif command.goal.changes_releases:
-        names = {cluster_of(step) for step in removal_order(plan.steps)}
     else:
-        names = {step.cluster for step in plan.steps if step.managed and isinstance(step, CheckStep | ReleaseStep)}
+        names = {cluster for step in command.plan.steps if step.managed for cluster in acting_in(step)}
     return names.difference(command.forgotten)
 
 
@@ -106,17 +99,13 @@ async def make_partial_proposal(
 
 @contextlib.asynccontextmanager
 async def propose(
-    network: Network,
-    options: RunOptions,
-    name: CommandName,
-    parts: BackendFactories | None = None,
-    plan: Plan | None = None,
+    network: Network, options: RunOptions, name: CommandName
 ) -> AsyncIterator[tuple[Proposal, dict[str, ConnectedCluster]]]:
     """Connect, observe and decide. Yields the proposal and the open clusters. Raises BevelError.
 
     The commands ``read`` and ``check`` go on without clusters that cannot be used, as long as one can.
     """
-    command, backends = make_command(name, options, plan), parts or Backends()
+    command, backends = make_command(name, options), Backends()
     names = list_used_clusters(network, command)
     if name in {"read", "check"}:
         clusters, errors = await connect_some(network, names, options.kubeconfig, backends.connect)

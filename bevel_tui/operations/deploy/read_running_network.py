@@ -36,7 +36,8 @@ _PATIENCE = 10.0
 async def read_decided_network(network: Network, kubeconfig: str | None = None) -> Network:
     """Return the Network with the domains that are decided in its clusters. Clusters that cannot be read decide nothing."""
     if not network.has_undecided_domains:
-        return await _replace_example_domains(network, kubeconfig)
+        applied = await _read_first_inventory(network, kubeconfig)  # it may replace example domains
+        return network if applied is None else use_recorded_domains(network, (applied,))
     plan = build(network)
 
     def decide_domains(running: Running) -> Network:
@@ -55,11 +56,6 @@ async def read_past(network: Network, options: RunOptions) -> Past | None:
     """Connect to this operator's clusters and return the permanent facts of a network. Raises BevelError."""
     async with open_clusters(network, list_own_clusters(network), options.kubeconfig) as clusters:
         return await evaluate(partial(recall_past, network), begin_observation(network, clusters), clusters)
-
-
-async def _replace_example_domains(network: Network, kubeconfig: str | None) -> Network:
-    applied = await _read_first_inventory(network, kubeconfig)
-    return network if applied is None else use_recorded_domains(network, (applied,))
 
 
 async def read_running_defaults(network: Network, kubeconfig: str | None = None) -> Network:

@@ -11,14 +11,11 @@ from typing import Any
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.confirm import decide_steps_again
 from bevel_tui.operations.deploy.dns import dns_step, gateway_step
-from bevel_tui.operations.deploy.install import (
-    handoff_step,
-    keys_step,
-    namespace_step,
-    secret_step,
-    wait_for_bundle,
+from bevel_tui.operations.deploy.install import handoff_step, keys_step, object_steps, wait_for_bundle
+from bevel_tui.operations.deploy.install.api_outage import (
+    explain_api_error,
+    retry_after_outage,
 )
-from bevel_tui.operations.deploy.install.api_outage import describe_error, remedy_for, retry_after_outage
 from bevel_tui.operations.deploy.probe import cross_cluster_checks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold
@@ -33,8 +30,8 @@ _HERE = frozenset({errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EMFILE, errno.
 _ROOM = "Free up disk space or set TMPDIR to a folder with enough free space, then run the same command again. Completed steps are skipped."
 #: by the kind of a step, its function. Only a release holds a slot and needs to know its timeout
 _PERFORMERS: Mapping[str, Callable[[RunContext, Any], Awaitable[Result]]] = {
-    "namespace": namespace_step.perform,
-    "secret": secret_step.perform,
+    "namespace": object_steps.create_namespace,
+    "secret": object_steps.write_secret,
     "keys": keys_step.perform,
     "handoff": handoff_step.perform,
     "address": gateway_step.perform,
@@ -96,7 +93,7 @@ def _explain_api_error(ctx: RunContext, step: Step, error: ApiError) -> Result:
     if error.status == 401:
         ctx.progress.codes.add(Code.ACCESS_DENIED)
     later = "Run the same command again when the cluster responds. Completed steps are skipped."
-    return Result.failed(describe_error(_context_of(ctx, step), error), remedy_for(error, later))
+    return explain_api_error(_context_of(ctx, step), error, later)
 
 
 def _record_result(ctx: RunContext, step: Step, result: Result) -> Result:

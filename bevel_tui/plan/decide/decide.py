@@ -24,8 +24,8 @@ from bevel_tui.plan.decide import (
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.removals import describe_staying_releases
 from bevel_tui.plan.decide.single_node_clusters import lift_budgets
-from bevel_tui.plan.decide.steps.staying_releases import describe_staying_releases
 from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.plan.removal_order import removal_order

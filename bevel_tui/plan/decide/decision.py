@@ -69,6 +69,11 @@ def may_change(decision: Decision) -> bool:
     return decision.changes or (decision.located is not None and not decision.ready and decision.digest is None)
 
 
+def list_unsettled(decisions: Mapping[str, Decision]) -> set[str]:
+    """Return the ids of the steps that change something, or are not ready."""
+    return {step_id for step_id, decision in decisions.items() if decision.changes or not decision.ready}
+
+
 def will_change(step: Step | None, decisions: Mapping[str, Decision]) -> bool:
     """Whether there is such a step, and it is decided that it changes something."""
     return step is not None and decisions.get(step.id, NOTHING).changes

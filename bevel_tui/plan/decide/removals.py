@@ -6,16 +6,18 @@ and from the labels and records that stay with it. `loss_gate` judges the effect
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container, Iterable, Sequence
+from collections.abc import Collection, Container, Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide import gateway_users, network_state
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, describe_deletions, is_harmless, list_moved
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.gitops_releases import ApplyingProgram, applied_by, staying_releases
 from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_order, step_object
 from bevel_tui.plan.running.questions import HasDnsRecords
-from bevel_tui.plan.running.running import Forbidden, apply_to_each, select_each
+from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each, pair_each, select_each
 from bevel_tui.plan.step_queries import find_gateway, list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, make_effect
@@ -23,6 +25,9 @@ from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
+
+#: Helm's records of each release, by `locate_release`
+InstalledReleases = Mapping[tuple[str, str, str], tuple[Record, ...]]
 
 
 def records_id(cluster: str) -> str:
@@ -188,3 +193,30 @@ def _is_staying(proposal: Proposal, steps: Sequence[Step], organization: Organiz
         return proposal.command.purge and network_state.has_data(proposal.running, steps, organization)
     except Forbidden:  # its namespace is closed to this operator
         return True
+
+
+def list_installed_releases(running: Running, steps: Iterable[Step]) -> InstalledReleases:
+    """Return the records of the releases among `steps` whose clusters are connected."""
+    releases = [step for step in select_releases(steps) if step.cluster in running.clusters]
+    return {locate_release(step): records for step, records in pair_each(running.revisions, releases)}
+
+
+def describe_staying_releases(proposal: Proposal, steps: Sequence[Step]) -> tuple[str, ...]:
+    """Return sentences about the releases among `steps` that other programs apply or installed. They stay."""
+    running = proposal.running
+    planned = [step for step in select_releases(steps) if step.cluster in running.clusters]
+    foreign_notices = [
+        f"Release {step.namespace}/{step.release} in {step.cluster} is kept because another program installed it."
+        for step, records in pair_each(running.revisions, planned)
+        if records and not is_removable(proposal, step, records)
+    ]
+    programs = pair_each(lambda step: find_applying_program(running, step, running.revisions(step)), planned)
+    applied = [(step, program) for step, program in programs if program is not None]
+    return (*staying_releases(applied, purge=proposal.command.purge), *foreign_notices)
+
+
+def find_applying_program(running: Running, step: ReleaseStep, records: Sequence[Record]) -> ApplyingProgram | None:
+    """Return the program that would create a removed release again."""
+    if step.origin != "ledger":  # definitions of a gateway can stay after its removal, without a mark of Helm
+        return None
+    return applied_by(step, partial(running.get, step.cluster), recorded=bool(records))

@@ -99,17 +99,16 @@ _SAME_FOR_ALL: dict[Situation, Repair] = {
     "superseded": Repair("repair", "Helm has no deployed revision of it", "upgrade"),
     "unknown": Repair("refuse", "another Helm operation is in progress, or its state is unknown"),
 }
-_FAILED_FIRST: dict[Hooks, Repair] = {
-    "none": Repair("repair", "its installation failed", "upgrade"),
-    "delete": Repair("repair", "its installation failed", "upgrade"),
-    "install": Repair("repair", "its installation failed, and its install hooks must run", "install", forget="all"),
-    "both": Repair("repair", "its installation failed, and its install hooks must run", "install", forget="all"),
-}
+_FAILED_FIRST = Repair("repair", "its installation failed", "upgrade")
+_FAILED_HOOKS = Repair("repair", "its installation failed, and its install hooks must run", "install", forget="all")
 
 #: the whole table: every situation with every combination of hooks
 TABLE: dict[tuple[Situation, Hooks], Repair] = {
     **{(found, hooks): repair for found, repair in _SAME_FOR_ALL.items() for hooks in get_args(Hooks)},
-    **{("failed-first", hooks): repair for hooks, repair in _FAILED_FIRST.items()},
+    ("failed-first", "none"): _FAILED_FIRST,
+    ("failed-first", "delete"): _FAILED_FIRST,
+    ("failed-first", "install"): _FAILED_HOOKS,
+    ("failed-first", "both"): _FAILED_HOOKS,
 }
 
 

@@ -49,8 +49,7 @@ def choose_small_sizes(proposal: Proposal) -> Proposal:
         for name in small
     )
     network = with_small_size(network, set(small))
-    plan = proposal.command.planner(network, None)
-    return replace(proposal, network=network, plan=plan, notices=(*proposal.notices, *notices))
+    return replace(proposal, network=network, plan=proposal.command.planner(network, None)).add_notices(notices)
 
 
 def _find_fixed_node(proposal: Proposal, cluster: str) -> KubeObject | None:

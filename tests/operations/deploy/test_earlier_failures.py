@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.diagnosis.rules.all_rules import apply_rules as diagnose
-from bevel_tui.operations.deploy.install.stale_findings import PATIENCE, OldFindings
+from bevel_tui.operations.deploy.install.earlier_failures import PATIENCE, OldFindings
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 WHERE = "alpha-bes"

@@ -71,7 +71,7 @@ async def test_wait_for_an_address_ends_with_a_failed_gateway(world: Any) -> Non
         tools=SimpleNamespace(watcher=Watcher()),
         cancel=Cancellation(),
         report_wait=lambda *_: None,
-        progress=Progress(world.plan.steps),
+        progress=Progress(),
     )
     asyncio.get_running_loop().call_later(
         5.0, context.progress.record_result, need, Result("failed", problem=Problem("no nodes"))

@@ -37,7 +37,7 @@ class Context:
         self.clusters = {"east": SimpleNamespace(client=self.east), "west": SimpleNamespace(client=self.west)}
         self.decisions: dict[str, Any] = {}
         self.progress = Progress()
-        self.plan = SimpleNamespace(network_name="net")
+        self.plan = SimpleNamespace(network_name="net", steps=())
         self.events: list[Any] = []
         self.emit = self.events.append
         namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "beta"}}
@@ -47,12 +47,6 @@ class Context:
         return SimpleNamespace(client=self.east, context="c-east")
 
     record_change = RunContext.record_change
-
-    def producer(self, *_: Any) -> None:
-        return None
-
-    def private_keys(self, *_: Any) -> tuple[str, ...]:
-        return ()
 
     async def perform(self) -> str:
         return (await handoff.perform(cast("RunContext", self), STEP)).outcome

@@ -7,7 +7,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.operations.deploy.install.immutable_fields import immutable_changes
+from bevel_tui.operations.deploy.install.delete_before_upgrade import immutable_changes
 from bevel_tui.records.objects import Workload
 
 

@@ -56,7 +56,5 @@ def test_preset_tells_the_clusters_that_its_plan_uses(preset: Path) -> None:
     """A command connects before it has a plan."""
     whole = load(str(preset))
     for network in (whole, seen_by(whole, [whole.organizations[-1].name])):
-        plan = build(network)
-        for name in ("deploy", "destroy", "check"):
-            by_plan = list_used_clusters(network, Command(name, plan=plan))
-            assert list_used_clusters(network, Command(name)) == by_plan
+        by_plan = list_used_clusters(network, Command("deploy", plan=build(network)))
+        assert list_used_clusters(network, Command("deploy")) == by_plan

@@ -242,7 +242,9 @@ async def test_total_timeout_ends_running_tasks_and_skips_others() -> None:
         await asyncio.sleep(10)
         return Result("ok")
 
-    results = await execute([Task("a"), Task("b", ("a",)), Task("c", ("b",))], perform, timeout=15)
+    cancel = Cancellation()
+    asyncio.get_running_loop().call_later(15, cancel.expire)
+    results = await execute([Task("a"), Task("b", ("a",)), Task("c", ("b",))], perform, cancel=cancel)
     assert [results[x].outcome for x in "abc"] == ["ok", "timed-out", "skipped"]
     assert results["c"].outcome not in DONE
 

@@ -111,7 +111,7 @@ async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch
         asked_times.append(time.monotonic())
         return "working" if asked_namespaces.count(asked_namespaces[-1]) > 1 else "unknown"
 
-    monkeypatch.setattr("bevel_tui.operations.deploy.install.wait_for_return.judge_pod", starts_late)
+    monkeypatch.setattr("bevel_tui.operations.deploy.install.release_step.judge_pod", starts_late)
     text = Path("presets/fabric-two-clusters.yaml").read_text()
     text = text.replace("orderers: 3", "orderers: 1").replace("peers: 2", "peers: 1")
     before, after = (parse(text.replace("platform:\n", start, 1)) for start in UPGRADES["fabric-one-cluster"])

@@ -81,10 +81,17 @@ class DryRunsOf(Question["DryRun"]):
 
 
 async def try_releases(access: ConnectedCluster, question: DryRunsOf, releases: Iterable[PlannedRelease]) -> DryRun:
-    """Answer `DryRunsOf`. Raises ApiError if the cluster does not respond."""
-    trials = _Trials(access, question.namespace)
-    await trials.try_releases(
-        each for each in releases if each.step.cluster == access.name and each.step.namespace in question.planned
+    """Answer `DryRunsOf`, with one release of each model. Raises ApiError if the cluster does not respond."""
+    trials = _Trials(access)
+    first: dict[tuple[str, bool], PlannedRelease] = {}
+    for release in releases:
+        if release.step.cluster == access.name and release.step.namespace in question.planned:
+            first.setdefault((release.model, release.is_new), release)
+    await gather_all(
+        trials.try_workload(release, as_applied(obj, question.namespace))
+        for release in first.values()
+        for obj in release.objects
+        if is_created_now(obj, is_new=release.is_new)
     )
     return DryRun(access.name, access.context, question.namespace, trials.admitted, tuple(trials.denials))
 
@@ -94,24 +101,11 @@ class _Trials:
     """Sends the requests for one namespace."""
 
     access: ConnectedCluster
-    namespace: str
     admitted: dict[tuple[str, str], Pod] = field(default_factory=dict)
     denials: list[_Denial] = field(default_factory=list)
     _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
 
-    async def try_releases(self, releases: Iterable[PlannedRelease]) -> None:
-        """Try one release of each model. Raises ApiError if the cluster does not respond."""
-        first: dict[tuple[str, bool], PlannedRelease] = {}
-        for release in releases:
-            first.setdefault((release.model, release.is_new), release)
-        await gather_all(
-            self._try_workload(release, as_applied(obj, self.namespace))
-            for release in first.values()
-            for obj in release.objects
-            if is_created_now(obj, is_new=release.is_new)
-        )
-
-    async def _try_workload(self, release: PlannedRelease, workload: Workload) -> None:
+    async def try_workload(self, release: PlannedRelease, workload: Workload) -> None:
         subject = f"{workload.kind} {workload.name}"
         if release.model != release.step.id:
             subject = f"a {workload.kind} of release {release.step.release}"

@@ -19,13 +19,7 @@ from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.plan.running import capacity
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.volumes import get_size, list_claims
-from bevel_tui.records.objects import (
-    JsonView,
-    KubeObject,
-    Pod,
-    PodSpec,
-    Workload,
-)
+from bevel_tui.records.objects import JsonView, KubeObject, Pod, PodSpec, Workload
 from bevel_tui.records.pods import RESOURCE_FIELDS, PodSettings
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.quantities import number, quantity

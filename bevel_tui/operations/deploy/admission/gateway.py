@@ -15,7 +15,7 @@ from functools import cached_property
 
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Cluster, Network
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each, collect_each
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, is_ip, is_private, is_publishable
 from bevel_tui.records.gateways import listeners
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAYS
@@ -84,7 +84,7 @@ def _list_routes(running: Running, cluster: str, gateway_type: str) -> list[Rout
 
     kinds = GATEWAYS[gateway_type].route_kinds
     try:
-        return [route for routes in apply_to_each(read, kinds) for route in routes]
+        return collect_each(read, kinds)
     except Forbidden:
         return None
 
@@ -140,7 +140,7 @@ class _SharedGateway:
 
     def list_problems(self) -> list[Problem]:
         rules = (self._judge_status, self._judge_addresses, self._judge_listeners, self._judge_rivals)
-        return [problem for problems in apply_to_each(lambda rule: list(rule()), rules) for problem in problems]
+        return collect_each(lambda rule: rule(), rules)
 
     @property
     def _title(self) -> str:
@@ -183,9 +183,8 @@ class _SharedGateway:
         """A controller reports the cluster IP of a Service without a load balancer."""
         if not is_ip(address) or not is_private(address) or ipaddress.ip_address(address).is_loopback:
             return False
-        specs = [
-            KubeService(service).spec for service in self.running.list_if_allowed(self.cluster.name, "v1", "Service")
-        ]
+        services = self.running.list_if_allowed(self.cluster.name, "v1", "Service")
+        specs = [KubeService(service).spec for service in services]
         return any(address in (spec.texts("clusterIPs") or [spec.text("clusterIP")]) for spec in specs)
 
     def _judge_rivals(self) -> Iterator[Problem]:

@@ -15,7 +15,8 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.messages.admission_refusals import find_refusal
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
-from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Question, Running, pair_each
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.labels import HOME, MANAGED_BY, network_labels
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
@@ -69,9 +70,8 @@ def judge_new_namespaces(running: Running, cluster: str, steps: Sequence[Step]) 
             return ""
         return "" if exists else running.answer(trial)
 
-    trials = _list_trials(running.network, cluster, steps)
     by_policy: dict[str, dict[NamespaceTrial, str]] = {}
-    for trial, message in zip(trials, apply_to_each(find_message, trials), strict=True):
+    for trial, message in pair_each(find_message, _list_trials(running.network, cluster, steps)):
         if message:
             by_policy.setdefault(message.replace(trial.name, ""), {})[trial] = message
     context = running.clusters[cluster].context
@@ -84,16 +84,15 @@ def _list_trials(network: str, cluster: str, steps: Sequence[Step]) -> list[Name
     trials = [NamespaceTrial(cluster, HOME, tuple(label for label in network_labels("").items() if label[1]))]
     for step in steps:
         if isinstance(step, NamespaceStep):
-            trials.append(
-                NamespaceTrial(cluster, str(step.namespace), (*step.labels, *network_labels(network).items()))
-            )
+            labels = (*step.labels, *network_labels(network).items())
+            trials.append(NamespaceTrial(cluster, str(step.namespace), labels))
         elif isinstance(step, ReleaseStep):  # with these marks, Helm accepts an existing object of its chart
             owner = (
                 ("meta.helm.sh/release-name", step.release),
                 ("meta.helm.sh/release-namespace", str(step.namespace)),
             )
-            names = [item.ref.name for item in step.expects if item.ref.kind == "Namespace"]
-            trials += [NamespaceTrial(cluster, name, ((MANAGED_BY, "Helm"),), owner) for name in names]
+            refs = list_rendered(step, "Namespace")
+            trials += [NamespaceTrial(cluster, ref.name, ((MANAGED_BY, "Helm"),), owner) for ref in refs]
     return list({trial.name: trial for trial in trials}.values())
 
 

@@ -13,8 +13,10 @@ from dataclasses import dataclass
 from bevel_tui.operations.deploy.install.render_check import render_releases
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
+from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.release_records import objects
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.volumes import list_claims
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
 from bevel_tui.records.steps import ReleaseStep
@@ -60,11 +62,8 @@ def _select_workloads_and_claims(manifest: Iterable[Object]) -> tuple[Workload, 
 
 
 def _list_changing_steps(proposal: Proposal) -> Iterator[ReleaseStep]:
-    for step in proposal.plan.steps:
-        decision = proposal.decisions.get(step.id)
-        if not isinstance(step, ReleaseStep) or decision is None or not decision.changes:
-            continue
-        if find_behaviour(step.chart) is not None and any(item.ref.kind in _KINDS for item in step.expects):
+    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
+        if decision.changes and find_behaviour(step.chart) is not None and list_rendered(step, *_KINDS):
             yield decision.form or step
 
 

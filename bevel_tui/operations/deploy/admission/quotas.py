@@ -13,12 +13,7 @@ from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, P
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.volumes import get_size, list_claims
-from bevel_tui.records.objects import (
-    ContainerSpec,
-    KubeObject,
-    Pod,
-    PodSpec,
-)
+from bevel_tui.records.objects import ContainerSpec, KubeObject, Pod, PodSpec
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.quantities import quantity
 

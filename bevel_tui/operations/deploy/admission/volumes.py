@@ -21,7 +21,7 @@ from bevel_tui.clusters.volume_expansion import (
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
 from bevel_tui.plan.running.capacity import is_eks_auto_mode
-from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each, pair_each
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
@@ -81,8 +81,7 @@ def judge_volumes(
 def _list_claims(
     running: Running, cluster: str, steps: Sequence[ReleaseStep]
 ) -> list[tuple[ReleaseStep, PlannedClaim]]:
-    refs = [ref for step in steps for ref in list_claim_refs(step)]
-    objects = dict(zip(refs, apply_to_each(partial(running.get, cluster), refs), strict=True))
+    objects = dict(pair_each(partial(running.get, cluster), (ref for step in steps for ref in list_claim_refs(step))))
     return [(step, planned) for step in steps for planned in list_planned_claims(step, objects.get)]
 
 

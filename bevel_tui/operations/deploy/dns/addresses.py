@@ -17,11 +17,12 @@ from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.step_queries import find_gateway
 from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import JsonView, KubeObject
-from bevel_tui.records.steps import AddressStep, ClusterFact, DnsStep, Endpoint, ObjectRef, Recorded
+from bevel_tui.records.steps import AddressStep, ClusterFact, Endpoint, ObjectRef, Recorded
 
 if TYPE_CHECKING:  # `status` reads addresses without a run
     from bevel_tui.clusters.cluster_values import AddressOf
@@ -32,12 +33,13 @@ _REMEDY = "Set the cluster's static IPv4 address in the preset: clusters[].publi
 
 def find_gateway_step(plan: Plan, cluster: str) -> AddressStep | None:
     """Return the step that has the address of a cluster's gateway; None if no gateway is planned."""
-    return next((step for step in plan.steps if isinstance(step, AddressStep) and step.cluster == cluster), None)
+    return find_gateway(plan.steps, cluster)
 
 
-def gateway_of(plan: Plan, step: DnsStep) -> AddressStep:
-    """Return the step with the address to which a domain must resolve."""
-    return next(other for other in plan.steps if isinstance(other, AddressStep) and other.id == step.address_step)
+async def read_gateway_addresses(client: ClusterClient, step: AddressStep | None) -> tuple[str, ...]:
+    """Return the addresses of a gateway. Empty if it is not planned, or does not exist. Raises ApiError."""
+    service = None if step is None else await read_gateway_service(client.get, step)
+    return balancer_addresses(service or {})
 
 
 def in_plan(ctx: RunContext, here: str) -> AddressOf:
@@ -45,14 +47,12 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
 
     async def address_of(fact: ClusterFact) -> str:
         name = fact.cluster or here
-        access = ctx.clusters.get(name)
-        received = None if access is not None else ctx.tools.inbox.received.address(replace(fact, cluster=name))
-        if received is not None:
+        if name in ctx.clusters:
+            return await find_address(fact, name, ctx.clusters[name].client, ctx.plan)
+        if (received := ctx.tools.inbox.received.address(replace(fact, cluster=name))) is not None:
             return received
-        if access is None:
-            message = f"this run needs the address of cluster {name}, but cannot read it"
-            raise BevelError(Code.STEP_FAILED, message, remedy=_REMEDY)
-        return await find_address(fact, name, access.client, ctx.plan)
+        message = f"this run needs the address of cluster {name}, but cannot read it"
+        raise BevelError(Code.STEP_FAILED, message, remedy=_REMEDY)
 
     return address_of
 
@@ -60,13 +60,10 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
 async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, plan: Plan) -> str:
     """Return the IPv4 address that a fact refers to. Raises BevelError(STEP_FAILED), and ApiError."""
     if fact.what == "node-address":
-        node_ips = await node_addresses(client)
-        if node_ips:
+        if node_ips := await node_addresses(client):
             return node_ips[0]
         raise BevelError(Code.STEP_FAILED, f"no node in cluster {cluster} has an IPv4 address", remedy=_REMEDY)
-    step = find_gateway_step(plan, cluster)
-    service = await read_gateway_service(client.get, step) if step is not None else None
-    gateway_addresses = balancer_addresses(service) if service is not None else ()
+    gateway_addresses = await read_gateway_addresses(client, find_gateway(plan.steps, cluster))
     if ipv4_addresses := choose_addresses([address for address in gateway_addresses if is_ipv4(address)]):
         return ipv4_addresses[0]
     problem = f"has only {', '.join(gateway_addresses)}" if gateway_addresses else "has none"

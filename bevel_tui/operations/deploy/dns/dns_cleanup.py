@@ -16,6 +16,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.dns import external_dns
+from bevel_tui.operations.deploy.dns.addresses import read_gateway_addresses
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result
@@ -57,11 +58,10 @@ async def has_dns_records(
 async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, cancel: Cancellation) -> Result:
     """Remove the records, unless they have been changed. Raises ApiError, and BevelError for a missing key."""
     gateway = find_gateway(run.proposal.all_steps, step.cluster)
-    service = await read_gateway_service(access.client.get, gateway) if gateway is not None else None
-    gateway_addresses = balancer_addresses(service) if service is not None else ()
+    gateway_addresses = await read_gateway_addresses(access.client, gateway)
     if step.update is None:
         ref = gateway.annotated_service if gateway is not None else None
-        return await _remove_by_external_dns(run, step, access, ref, gateway_addresses, cancel)
+        return await _remove_by_external_dns(run, step, ref, gateway_addresses, cancel)
     secrets = Secrets.resolve([step])
     run.emit.hide(secrets.values())
     reach = run.backends.reach(run.network, run.options)
@@ -77,15 +77,10 @@ async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, ca
 
 
 async def _remove_by_external_dns(
-    run: Run,
-    step: DnsStep,
-    access: ConnectedCluster,
-    ref: ObjectRef | None,
-    gateway_addresses: tuple[str, ...],
-    cancel: Cancellation,
+    run: Run, step: DnsStep, ref: ObjectRef | None, gateway_addresses: tuple[str, ...], cancel: Cancellation
 ) -> Result:
     """Remove the names from the Service, and wait until external-dns has deleted the records. Report remaining records."""
-    reach = run.backends.reach(run.network, run.options)
+    access, reach = run.clusters[step.cluster], run.backends.reach(run.network, run.options)
     has_changed, obstacle = await _remove_names(access, step, ref)
     loop = asyncio.get_running_loop()
     began = loop.time()
@@ -96,11 +91,15 @@ async def _remove_by_external_dns(
             if waited:
                 run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: *.{step.domain} is gone"))
             return Result("ok" if has_changed or waited else "unchanged")
-        spent = loop.time() - began
-        if obstacle is None:
-            obstacle = _explain_long_wait(spent, is_blind=still_resolves is None)
+        obstacle = obstacle or _explain_long_wait(loop.time() - began, is_blind=still_resolves is None)
         if obstacle is not None:
-            return _report_remaining(run, step, gateway_addresses, obstacle, changed=has_changed)
+            text = (
+                f"DNS: *.{step.domain} may still resolve to {' '.join(gateway_addresses)}, the gateway that is being removed: "
+                f"{obstacle}. Remove the record and its TXT records manually."
+            )
+            run.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
+            note = f"the records for {step.domain} may still exist: {obstacle}"
+            return Result("ok" if has_changed else "unchanged", note)
         if not waited:
             waited = True
             awaited_change = f"external-dns to remove the records for {step.domain}"
@@ -127,14 +126,3 @@ def _explain_long_wait(seconds: float, *, is_blind: bool) -> str | None:
     if is_blind:
         return "this machine cannot reach an authoritative server to confirm its deletion" if seconds >= BLIND else None
     return f"external-dns did not remove it within {PATIENCE:.0f} s" if seconds >= PATIENCE else None
-
-
-def _report_remaining(
-    run: Run, step: DnsStep, gateway_addresses: tuple[str, ...], reason: str, *, changed: bool
-) -> Result:
-    text = (
-        f"DNS: *.{step.domain} may still resolve to {' '.join(gateway_addresses)}, the gateway that is being removed: {reason}. Remove the record and "
-        "its TXT records manually."
-    )
-    run.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
-    return Result("ok" if changed else "unchanged", f"the records for {step.domain} may still exist: {reason}")

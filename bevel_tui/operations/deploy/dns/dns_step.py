@@ -1,24 +1,34 @@
-"""DNS step: shows the records to create and continues when the names resolve to the gateway."""
+"""DNS step: shows the records to create and continues when the names resolve to the gateway.
+
+While a domain moves to another gateway, the plan keeps the former one and its routes until the DNS steps have ended
+(`plan.route_chart`). So a step moves the names only when the new gateway answers, and ends only when no resolver can have
+the former address any more.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
 import re
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.operations.deploy.dns import external_dns, gateway_move
-from bevel_tui.operations.deploy.dns.addresses import gateway_of
+from bevel_tui.gateways.common import exposed_endpoints
+from bevel_tui.operations.deploy.dns import external_dns
+from bevel_tui.operations.deploy.dns.addresses import read_gateway_addresses
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import has_address_names, query_early
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
+from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Forbidden, NoAnswer
+from bevel_tui.plan.step_queries import add_needed_ids, get_gateway_of, map_needs, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
+from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.dns.checks import ONLY_INSIDE, ONLY_INSIDE_REMEDY
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.reachability.dns.wait import GateState
@@ -28,7 +38,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import DnsReady, DnsWaiting
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import AddressStep, DnsStep, Step
+from bevel_tui.records.steps import AddressStep, DnsStep, Endpoint
 from bevel_tui.records.text import address_names
 from bevel_tui.tasks import run_tasks
 
@@ -40,6 +50,9 @@ ADDRESS_NAMES_PATIENCE = 60.0
 FIRST_PAUSE, LONGEST_PAUSE = 2.0, 20.0
 #: request ids and local ports, which differ each time that an error recurs
 _NUMBERED_WORD = re.compile(r"\S*\d\S*")
+#: seconds between two trials of the new gateway
+_TRIAL_PAUSE = 2.0
+_STOPPED = Result("cancelled", "stopped; the former gateway still serves the network")
 
 
 async def perform(ctx: RunContext, step: DnsStep) -> Result:
@@ -50,8 +63,8 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
     if step.mode in ("rfc2136", "external-dns") and (reason := describe_unpublishable(addresses)):
         text = f"No DNS record can point to cluster {step.cluster}: {reason}."
         return Result.failed(text, UNPUBLISHABLE_REMEDY, code=Code.GATEWAY_ADDRESS)
-    former = await gateway_move.find_former_gateway(ctx, step)
-    if former is not None and (stopped := await gateway_move.wait_for_new_gateway(ctx, step, former)):
+    former = await _find_former_gateway(ctx, step)
+    if former is not None and (stopped := await _wait_for_new_gateway(ctx, step, former)):
         return stopped
     writing = await _write_records(ctx, step, addresses)
     if writing.outcome not in DONE:
@@ -66,7 +79,7 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
 
 async def _take_names_from(ctx: RunContext, step: DnsStep, former: AddressStep) -> None:
     ctx.progress.created.discard(step.id)  # a rollback would delete the records
-    if former.annotated_service != gateway_of(ctx.plan, step).annotated_service:
+    if former.annotated_service != get_gateway_of(ctx.plan.steps, step).annotated_service:
         await external_dns.unannounce(ctx.access(step), replace(step, annotate=False), former.annotated_service)
 
 
@@ -84,7 +97,7 @@ async def _wait_for_records(
         return wait.explain_stop()
     await _report_ready(ctx, step, state)
     if is_moving:
-        return await gateway_move.wait_for_caches(ctx, step)
+        return await _wait_for_caches(ctx, step)
     return Result("ok" if wait.waiting_for or is_written else "unchanged")
 
 
@@ -95,7 +108,7 @@ class _RecordWait:
         self._ctx, self._step = ctx, step
         #: the reasons that were reported last; empty if the records existed at once
         self.waiting_for: tuple[str, ...] = ()
-        self._obstacle: CheckResult | None = None
+        self._remedy = ""
         self._warnings: set[str] = set()
 
     async def until_ready(self, addresses: tuple[str, ...]) -> GateState:
@@ -123,10 +136,8 @@ class _RecordWait:
         if not self._ctx.cancel.expired:
             return Result("cancelled", f"stopped while waiting for the DNS records for {self._step.domain}")
         awaited = "; ".join(self.waiting_for) or f"the DNS records for {self._step.domain}"
-        remedy = (self._obstacle.remedy or "") if self._obstacle is not None else ""
-        return Result(
-            "timed-out", problem=Problem(f"the run reached its time limit while waiting for {awaited}", remedy)
-        )
+        cause = f"the run reached its time limit while waiting for {awaited}"
+        return Result("timed-out", problem=Problem(cause, self._remedy))
 
     def _report_records(self, state: GateState) -> None:
         ctx, step = self._ctx, self._step
@@ -140,9 +151,7 @@ class _RecordWait:
                 servers=dict(state.servers),
                 mode=step.mode,
                 zone=state.zone,
-                service=service_of(ctx.plan.steps, step)
-                if gateway_of(ctx.plan, step).service.kind == "Service"
-                else None,
+                service=name_service(get_gateway_of(ctx.plan.steps, step)),
                 changes=state.changes,
                 context=ctx.access(step).context,
             )
@@ -150,10 +159,11 @@ class _RecordWait:
 
     async def _report_obstacle(self, state: GateState) -> None:
         ctx, step = self._ctx, self._step
-        obstacle = self._obstacle = await find_dns_obstacle(ctx.tools.reach, ctx.access(step), ctx.plan, step)
+        obstacle = await find_dns_obstacle(ctx.tools.reach, ctx.access(step), ctx.plan, step)
+        self._remedy = (obstacle and obstacle.remedy) or ""
         if obstacle is not None and (warning := _NUMBERED_WORD.sub("", obstacle.summary)) not in self._warnings:
             self._warnings.add(warning)
-            ctx.warn(step, f"DNS: {obstacle.summary}. {obstacle.remedy or ''}".strip())
+            ctx.warn(step, f"DNS: {obstacle.summary}. {self._remedy}".strip())
         waiting_for = (state.waiting_for, *([obstacle.summary] if obstacle is not None else []))
         if waiting_for != self.waiting_for:
             self.waiting_for = waiting_for
@@ -183,7 +193,8 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
 
 async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result:
     """Check that the names contain the gateway's present address, and that they resolve."""
-    address, service = str(address_names.read_address(step.domain)), str(service_of(ctx.plan.steps, step))
+    gateway = get_gateway_of(ctx.plan.steps, step).service
+    address, service = str(address_names.read_address(step.domain)), f"{gateway.namespace}/{gateway.name}"
     if address not in addresses and all(map(is_ip, addresses)):
         cause = (
             f"The host names for cluster {step.cluster} contain {address}, but its gateway now has the "
@@ -220,7 +231,7 @@ async def find_dns_obstacle(
     if step.mode != "external-dns" or not step.domain:
         return None
     with contextlib.suppress(ApiError):
-        result = await reach.makes_records(access, step, gateway_of(plan, step))
+        result = await reach.makes_records(access, step, get_gateway_of(plan.steps, step))
         return result if result.status in {"failed", "warning"} else None
     return None
 
@@ -255,7 +266,7 @@ async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
 
     It is missing on a gateway that existed before, and after an interrupted removal.
     """
-    gateway = gateway_of(ctx.plan, step)
+    gateway = get_gateway_of(ctx.plan.steps, step)
     service = gateway.annotated_service
     targets = choose_addresses(ctx.progress.gateway_addresses.get(gateway.id, ())) if gateway.names_service else ()
     is_changed = await external_dns.announce(ctx.access(step), step, service, targets)
@@ -270,9 +281,58 @@ async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
     return is_changed
 
 
-def service_of(steps: Iterable[Step], step: DnsStep) -> str | None:
-    """Return the gateway's Service for a domain, as ``namespace/name``."""
-    for other_step in steps:
-        if isinstance(other_step, AddressStep) and other_step.id == step.address_step:
-            return f"{other_step.service.namespace}/{other_step.service.name}"
+def name_service(gateway: AddressStep) -> str | None:
+    """Return a gateway's Service as ``namespace/name``. None for a Gateway."""
+    return f"{gateway.service.namespace}/{gateway.service.name}" if gateway.service.kind == "Service" else None
+
+
+async def _find_former_gateway(ctx: RunContext, step: DnsStep) -> AddressStep | None:
+    """Return the gateway that served the step's domain before this run, if it is another one and exists. Raises ApiError."""
+    if not platform(ctx.network.platform.type).has_own_routes(ctx.network.gateway.type):
+        return None
+    former_steps = {each.id: each for each in ctx.proposal.former_steps}
+    names, former = former_steps.get(step.id), former_steps.get(step.address_step)
+    if not isinstance(names, DnsStep) or names.domain != step.domain or not isinstance(former, AddressStep):
+        return None
+    if former.service == get_gateway_of(ctx.plan.steps, step).service:
+        return None
+    return former if await read_gateway_service(ctx.access(step).client.get, former) else None
+
+
+async def _wait_for_new_gateway(ctx: RunContext, step: DnsStep, former: AddressStep) -> Result | None:
+    """Return None when the running nodes answer through the new gateway, or else the result of a stop. Raises ApiError."""
+    access, addresses = ctx.access(step), ctx.progress.gateway_addresses[step.address_step]
+    endpoints = _list_served_endpoints(ctx, step.cluster)
+    former_addresses = await read_gateway_addresses(access.client, former)
+    silent = await ctx.tools.reach.try_gateway(access, endpoints, former_addresses)
+    # a node that is down says nothing about a gateway, but some node must prove the new one
+    endpoints = [endpoint for endpoint in endpoints if endpoint.id not in silent] or endpoints
+    reported = ""
+    while failures := await ctx.tools.reach.try_gateway(access, endpoints, addresses):
+        waiting = f"an answer through the new gateway, before the names move: {min(failures.values())}"
+        if waiting != reported:
+            reported = waiting
+            ctx.report_wait(step, waiting)
+        if await ctx.cancel.pause(_TRIAL_PAUSE):
+            return _STOPPED
+    text = f"The new gateway at {' '.join(addresses)} serves {len(endpoints)} endpoints, so {step.domain} can move."
+    ctx.notify(step, text, code="gateway-answers")
+    # a rollback does not move the names back, so it must leave what they lead to
+    ctx.progress.created -= add_needed_ids(map_needs(ctx.progress.steps.values()), step.needs)
     return None
+
+
+def _list_served_endpoints(ctx: RunContext, cluster: str) -> list[Endpoint]:
+    """The exposed endpoints of installed releases that the last deployment had too."""
+    former = {endpoint for node in select_releases(ctx.proposal.former_steps) for endpoint in node.endpoints}
+    installed = [node for node, decision in pair_releases(ctx.plan.steps, ctx.decisions) if decision.records]
+    endpoints = [endpoint for node in installed for endpoint in node.endpoints if endpoint in former]
+    return [endpoint for endpoint in exposed_endpoints(endpoints) if endpoint.cluster == cluster]
+
+
+async def _wait_for_caches(ctx: RunContext, step: DnsStep) -> Result:
+    """Wait until the former records have expired in the resolvers of clients and of other members."""
+    if ctx.access(step).simulation is None:
+        ctx.report_wait(step, f"resolvers to forget the former gateway (dns.ttl: {ctx.network.dns.ttl} seconds)")
+        await ctx.cancel.pause(ctx.network.dns.ttl)
+    return _STOPPED if ctx.cancel.stopping.is_set() else Result("ok")

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, MutableMapping
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
@@ -23,7 +24,7 @@ from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, leads_there
 from bevel_tui.reachability.gateway_addresses import is_private
-from bevel_tui.records.checks import CheckResult, CheckStatus
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, TARGETS, announced, list_names
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, MutableObject, Pod
@@ -151,12 +152,13 @@ async def check_external_dns(
 
     `owners` maps known owner ids to cluster and domain. The id of this cluster's controller is added to it.
     """
+    report = partial(CheckResult, id=CHECK, category="dns", cluster=access.name, target=domain)
     controllers = await _list_controllers(access)
     if controllers is None:
         summary = "not checked: you do not have permission to list Deployments in the cluster"
-        return _build_result(access, domain, "skipped", summary)
+        return report(status="skipped", summary=summary)
     if not controllers and _is_simulated(access):
-        return _build_result(access, domain, "ok", "the sandbox acts as external-dns")
+        return report(status="ok", summary="the sandbox acts as external-dns")
     name = f"{gateway.annotated_service.namespace}/{gateway.annotated_service.name}"
     service = await read_gateway_service(access.client.get, gateway) or {}
     addresses, metadata = balancer_addresses(service), service.get("metadata")
@@ -191,11 +193,7 @@ async def check_external_dns(
         )
         owners.setdefault(controller.owner, (access.name, domain))
     verdict = external_dns.judge(facts)
-    return CheckResult(
-        id=CHECK,
-        category="dns",
-        cluster=access.name,
-        target=domain,
+    return report(
         status=verdict.status,
         summary=verdict.words,
         code=verdict.code,
@@ -274,7 +272,3 @@ async def _may_list(access: ConnectedCluster, controller: ExternalDnsController)
     except ApiError:
         return None
     return KubeObject(answer).status.flag("allowed")
-
-
-def _build_result(access: ConnectedCluster, domain: str, status: CheckStatus, summary: str) -> CheckResult:
-    return CheckResult(id=CHECK, category="dns", cluster=access.name, target=domain, status=status, summary=summary)

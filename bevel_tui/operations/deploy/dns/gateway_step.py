@@ -13,7 +13,7 @@ from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.survey.providers import describe_missing_balancer
 from bevel_tui.network.rules.load_balancers import describe_ended_tls
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, skip_for
+from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running
 from bevel_tui.records.events import AddressKnown, Notice
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
@@ -39,9 +39,8 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
     seconds_left = PORT_PATIENCE
     while not ctx.cancel.stopping.is_set():
         # the step starts before the gateway's pods are ready, so it must also end with a gateway that fails
-        failed_need = next((need for need in step.needs if _has_failed(ctx, need)), None)
-        if failed_need is not None:
-            return skip_for(failed_need)
+        if failed_needs := [need for need in ctx.progress.find_unfinished(step.needs) if need in ctx.progress.results]:
+            return skip_for(failed_needs[0])
         if kind in object_cache.errors:
             raise object_cache.errors[kind]
         stamp = object_cache.stamp
@@ -92,11 +91,6 @@ def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> 
         "Open the missing ports in any firewalls, and add them to the gateway's own configuration. Or add them to the Service: "
         f"{kubectl(context, step.service.namespace)} patch service {step.service.name} --type json --patch {patch}"
     )
-
-
-def _has_failed(ctx: RunContext, step: str) -> bool:
-    result = ctx.progress.results.get(step)
-    return result is not None and result.outcome not in DONE
 
 
 def _find_missing_ports(step: AddressStep, service: KubeService) -> tuple[int, ...]:

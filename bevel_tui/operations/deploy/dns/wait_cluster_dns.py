@@ -11,6 +11,7 @@ import asyncio
 from typing import TYPE_CHECKING
 
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
 from bevel_tui.records.text.enumerations import join_names
@@ -50,7 +51,7 @@ async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
     deadline = loop.time() + (0.0 if optional else PATIENCE)
     async with ctx.query_locks[step.cluster]:
         while needed_names - ctx.resolved_names[step.cluster]:
-            if step.cluster in ctx.unqueried_clusters or not await _query_names(ctx, step):
+            if not await _try_query(ctx, step):
                 return True
             missing = sorted(needed_names - ctx.resolved_names[step.cluster])
             if not missing:
@@ -69,36 +70,30 @@ async def query_early(ctx: RunContext, cluster: str) -> None:
 
     If no pod can run the query yet, or names are still unknown, `wait_for_names` queries them again.
     """
-    changing = (
-        s for s in _waiting_releases(ctx, cluster) if s.id in ctx.decisions and ctx.decisions[s.id].action != "none"
-    )
-    step = next(changing, None)
+    decided = pair_releases(_waiting_releases(ctx, cluster), ctx.decisions)
+    step = next((step for step, decision in decided if decision.action != "none"), None)
     if step is None or not await ctx.evaluate(lambda now: now.running.namespace(cluster, step.namespace).manifest):
         return
     async with ctx.query_locks[cluster]:
-        _record_resolved(ctx, await _run_query(ctx, step))
+        await _query_names(ctx, step)
 
 
-async def _run_query(ctx: RunContext, step: ReleaseStep) -> PodReport:
-    """Query all names that releases of the cluster wait for, in the namespace of `step`."""
+async def _query_names(ctx: RunContext, step: ReleaseStep) -> PodReport:
+    """Query all names that releases of the cluster wait for, in the namespace of `step`, and note those that resolve."""
     names = {name for release in _waiting_releases(ctx, step.cluster) for need in release.waits for name in need.names}
-    return await ctx.tools.reach.resolve_inside(ctx.access(step), str(step.namespace), sorted(names))
-
-
-def _record_resolved(ctx: RunContext, report: PodReport) -> None:
+    report = await ctx.tools.reach.resolve_inside(ctx.access(step), str(step.namespace), sorted(names))
     if report.probe_log is not None:
         ctx.resolved_names[report.cluster] |= {name for name, addresses in report.probe_log.names.items() if addresses}
+    return report
 
 
-async def _query_names(ctx: RunContext, step: ReleaseStep) -> bool:
+async def _try_query(ctx: RunContext, step: ReleaseStep) -> bool:
     """Query the names, and return False if no pod can run the query."""
-    report = await _run_query(ctx, step)
-    _record_resolved(ctx, report)
-    if report.probe_log is None:
+    if step.cluster not in ctx.unqueried_clusters and (report := await _query_names(ctx, step)).probe_log is None:
         ctx.unqueried_clusters.add(step.cluster)
         text = f"bevel-tui could not check whether pods in cluster {step.cluster} can resolve the names of their peers: {report.skipped}."
         ctx.notify(step, text)
-    return report.probe_log is not None
+    return step.cluster not in ctx.unqueried_clusters
 
 
 def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: bool) -> None:

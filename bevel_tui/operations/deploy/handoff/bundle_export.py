@@ -11,7 +11,6 @@ from contextlib import aclosing
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, declared_private, item_of
@@ -21,7 +20,7 @@ from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.dns.addresses import find_address
+from bevel_tui.operations.deploy.dns.addresses import find_address, read_gateway_addresses
 from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
@@ -29,9 +28,9 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, facts_of, list_own_clusters, owed_steps, owners_of
 from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.step_queries import get_gateway_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.steps import (
     AddressStep,
     ClusterFact,
@@ -231,23 +230,15 @@ class _BundleReader:
             case ReleaseStep() | NamespaceStep() | SecretStep() | KeysStep():
                 return await evaluate_in_context(client, lambda now: _is_ready(now, client.context, step))
             case AddressStep():
-                return bool(await self._read_addresses(step))
+                return bool(await read_gateway_addresses(client, step))
             case DnsStep():
                 return await self._is_domain_ready(step)
         return True
 
-    async def _read_addresses(self, step: AddressStep) -> tuple[str, ...]:
-        service = await read_gateway_service(self.clusters[step.cluster].client.get, step)
-        return () if service is None else balancer_addresses(service)
-
     async def _is_domain_ready(self, step: DnsStep) -> bool:
-        gateway = next((s for s in self.plan.steps if s.id == step.address_step), None)
-        gateway_addresses = await self._read_addresses(gateway) if isinstance(gateway, AddressStep) else ()
-        if not gateway_addresses:
+        access = self.clusters[step.cluster]
+        addresses = await read_gateway_addresses(access.client, get_gateway_of(self.plan.steps, step))
+        if not addresses:
             return False
-        async with aclosing(
-            self.reach.gate(self.clusters[step.cluster], step, gateway_addresses, patience=0)
-        ) as states:
-            async for state in states:
-                return bool(state.ready)
-        return False
+        async with aclosing(self.reach.gate(access, step, addresses, patience=0)) as states:
+            return (await anext(states)).ready

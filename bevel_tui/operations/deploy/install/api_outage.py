@@ -7,7 +7,6 @@ result of the interrupted Helm operation or request is unknown.
 from __future__ import annotations
 
 import asyncio
-import itertools
 import re
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Protocol
@@ -57,11 +56,15 @@ class RunClusters(Protocol):
     def emit(self) -> Emitter: ...
 
 
-def is_silence(error: ApiError | BevelError) -> bool:
-    """Whether the cluster, or a part of it such as a webhook, did not respond to the request."""
+def _count_retries(error: ApiError | BevelError) -> int:
+    """Return how often a step may start again. It does if the cluster, or a part such as a webhook, has not responded."""
     if isinstance(error, BevelError):
-        return error.code == Code.CLUSTER_UNREACHABLE
-    return error.is_passing
+        return TIMES if error.code == Code.CLUSTER_UNREACHABLE else 0
+    if error.reason == _HELM_LOGIN:
+        return _TIMES_IF_ANSWERED
+    if not error.is_passing:
+        return 0
+    return _TIMES_IF_ANSWERED if error.status == 500 else TIMES
 
 
 def check_response(outcome: HelmOutcome) -> HelmOutcome:
@@ -77,28 +80,13 @@ def check_response(outcome: HelmOutcome) -> HelmOutcome:
     return outcome
 
 
-def describe_error(context: str, error: ApiError) -> str:
-    """Return the error message for a step that ends with this error."""
+def explain_api_error(context: str, error: ApiError, remedy: str) -> Result:
+    """Return the result of a step that ends with this error. `remedy` applies unless the user must log in again."""
     problem = "rejected the request" if error.status else "is not responding"
     if error.status == 401:
-        problem = "rejected the credentials"
-    return f"The cluster in context {context!r} {problem}: {error.message}"
-
-
-def remedy_for(error: ApiError, otherwise: str) -> str:
-    """Return the remedy for a step that ends with this error: another login, or else `otherwise`."""
-    if error.login is not None:
-        return error.login.remedy
-    return f"{LOG_IN_AGAIN} The next run continues where this one stopped." if error.status == 401 else otherwise
-
-
-def _count_retries(error: ApiError | BevelError) -> int:
-    """Return how often a step may start again with this error."""
-    if isinstance(error, ApiError) and error.reason == _HELM_LOGIN:
-        return _TIMES_IF_ANSWERED
-    if not is_silence(error):
-        return 0
-    return _TIMES_IF_ANSWERED if isinstance(error, ApiError) and error.status == 500 else TIMES
+        problem, remedy = "rejected the credentials", f"{LOG_IN_AGAIN} The next run continues where this one stopped."
+    cause = f"The cluster in context {context!r} {problem}: {error.message}"
+    return Result.failed(cause, remedy if error.login is None else error.login.remedy)
 
 
 async def retry_after_outage(
@@ -108,19 +96,17 @@ async def retry_after_outage(
 
     The step's timeout limits the total time. If a cluster does not return, raises the last error of `attempt`.
     """
-    for times in itertools.count(1):
+    times = 0
+    while True:
+        times += 1
         try:
             return await attempt(times > 1)
         except (ApiError, BevelError) as error:
             if times > _count_retries(error) or cancel.stopping.is_set():
                 raise
-            pause = PAUSE * times
-            for cluster in acting_in(step):
-                if cluster in where.clusters and not await _wait_for_cluster(
-                    where, step, cluster, cancel, error, pause
-                ):
+            for cluster in (name for name in acting_in(step) if name in where.clusters):
+                if not await _wait_for_cluster(where, step, cluster, cancel, error, PAUSE * times):
                     return Result("cancelled", "stopped while the cluster was not responding")
-    raise AssertionError("counting ends")
 
 
 async def _wait_for_cluster(
@@ -129,26 +115,22 @@ async def _wait_for_cluster(
     """Wait until a cluster responds. Return False if the run must stop or has lost its lease. Raises ApiError."""
     loop = asyncio.get_running_loop()
     began = loop.time()
-    run.emit(
-        StepWaiting(step=step.id, cluster=cluster, waiting_for=(f"cluster {cluster} to respond: {error.message}",))
-    )
+    awaited = f"cluster {cluster} to respond: {error.message}"
+    run.emit(StepWaiting(step=step.id, cluster=cluster, waiting_for=(awaited,)))
     while not await cancel.pause(pause):
         try:
             async with time_limit(_ANSWER):
-                still_ours = await _is_still_ours(run, cluster)
-        except TimeoutError:
-            still_ours = None
-        except ApiError as still:
-            if not is_silence(still):
+                is_still_ours = await _is_still_ours(run, cluster)
+        except (TimeoutError, ApiError) as silence:
+            if isinstance(silence, ApiError) and not silence.is_passing:
                 raise
-            still_ours = None
-        if still_ours is not None:
-            if still_ours:
-                text = f"Cluster {cluster} is responding again after {loop.time() - began:.0f} s. bevel-tui is checking step {step.id} again."
-                run.emit(Notice(level="warning", cluster=cluster, step=step.id, text=text))
-            return still_ours
-        if loop.time() - began > PATIENCE:
-            raise error
+            if loop.time() - began > PATIENCE:
+                raise error from None
+            continue
+        if is_still_ours:
+            text = f"Cluster {cluster} is responding again after {loop.time() - began:.0f} s. bevel-tui is checking step {step.id} again."
+            run.emit(Notice(level="warning", cluster=cluster, step=step.id, text=text))
+        return is_still_ours
     return False
 
 

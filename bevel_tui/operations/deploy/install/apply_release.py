@@ -8,7 +8,7 @@ import time
 from dataclasses import replace
 
 from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
-from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome
+from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome, Verb
 from bevel_tui.clusters.mesh_sidecars import let_release_finish
 from bevel_tui.clusters.read_revisions import installed_objects, release_records
 from bevel_tui.clusters.stop_pause_retry import GRACE
@@ -19,6 +19,7 @@ from bevel_tui.operations.deploy.install.delete_before_upgrade import remove_obs
 from bevel_tui.operations.deploy.install.release_objects import awaited_objects
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.step_tools import describe_operation
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.operations.deploy.step_readers import digest_patched_chart
 from bevel_tui.plan.corrections import list_revisions
@@ -79,7 +80,7 @@ async def _apply_once(
     digest = KEPT
     if decision.form is None:
         digest = release_digest(step, located.digest, ctx.handoffs.followed_files(step.id))
-    operation = await _prepare_operation(ctx, step, decision, digest, hook_timeout)
+    operation = replace(await _prepare_operation(ctx, step, decision, repair.verb, digest), hook_timeout=hook_timeout)
     await _expand_volumes(ctx, step)
     if repair.verb == "upgrade" or repair.forget != "none" or repair.uninstall:
         await remove_obstacles(ctx, step, operation, decision.records, repair)
@@ -135,7 +136,7 @@ def _report_repair(ctx: RunContext, step: ReleaseStep, repair: Repair, cause: st
 
 
 async def _prepare_operation(
-    ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str, hook_timeout: int
+    ctx: RunContext, step: ReleaseStep, decision: Decision, verb: Verb, digest: str
 ) -> HelmOperation:
     """Write the chart's private copy, and fill in the values that only the cluster knows. Raises ApiError, BevelError."""
     access = ctx.access(step)
@@ -150,17 +151,8 @@ async def _prepare_operation(
     # A placeholder's manifests are made from the values, so they need the cluster's values. Secrets are never added.
     step = await let_release_finish(access.client, replace(step, values=values))
     chart = await ctx.tools.charts.prepare(step, folder, ctx.handoffs.files_of(step.id))
-    return HelmOperation(
-        verb="install" if decision.repair is None or decision.repair.verb is None else decision.repair.verb,
-        release=step.release,
-        namespace=str(step.namespace),
-        kubeconfig=access.kubeconfig,
-        context=access.context,
-        chart=chart,
-        values=ctx.tools.secrets.fill(step.values),
-        labels=labels,
-        hook_timeout=hook_timeout,
-    )
+    operation = describe_operation(verb, step, access)
+    return replace(operation, chart=chart, values=ctx.tools.secrets.fill(step.values), labels=labels)
 
 
 async def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str) -> dict[str, str]:
@@ -189,19 +181,13 @@ async def _run_helm(
     helm = asyncio.create_task(ctx.tools.driver.run(operation, cancel=stop), name=f"helm {operation.release}")
     helm.add_done_callback(lambda _: helm_ended.set())
     watching = asyncio.create_task(waiting.watch_helm(helm_ended))
-    finding: Finding | None = None
     async with run_tasks(helm, watching):
         try:
             await asyncio.wait({helm, watching}, return_when=asyncio.FIRST_COMPLETED)
             if watching.done() and not helm.done():
-                finding = waiting.named(cause) if (cause := watching.result().cause) is not None else None
+                watching.result()  # raises if the watches have failed
                 stop.set()
-            outcome = await asyncio.shield(helm)
-            if finding is None:
-                verdict = await watching
-                if not outcome.ok and verdict.cause is not None:
-                    finding = waiting.named(verdict.cause)
-            return outcome, finding
+            return await asyncio.shield(helm), await watching
         except BaseException:
             # This task is cancelled, or the watches failed. Helm must end first, so that it applies nothing afterwards.
             stop.set()
@@ -244,13 +230,11 @@ async def _follow_rendered_objects(
         # The manifest does not show whether a kind is namespaced. The plan does, and these kinds are known.
         is_cluster_scoped = obj.kind in {"CustomResourceDefinition", "StorageClass", "Namespace", "ClusterRole"}
         namespace = None if is_cluster_scoped else obj.namespace or step.namespace
-        rendered_refs.append(
-            planned.get((obj.kind, obj.name), ObjectRef(obj.api_version, obj.kind, obj.name, namespace))
-        )
-    # Only the release's namespace is watched. Objects in other namespaces are applied without a wait.
-    waiting.objects.targets = awaited_objects(
-        step, (ref for ref in rendered_refs if ref.namespace in {None, step.namespace})
-    )
+        ref = planned.get((obj.kind, obj.name), ObjectRef(obj.api_version, obj.kind, obj.name, namespace))
+        # Only the release's namespace is watched. Objects in other namespaces are applied without a wait.
+        if ref.namespace in {None, step.namespace}:
+            rendered_refs.append(ref)
+    waiting.objects.targets = awaited_objects(step, rendered_refs)
     await waiting.follow()
 
 

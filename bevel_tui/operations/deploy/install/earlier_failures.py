@@ -1,22 +1,43 @@
-"""Start again what had failed before a step began. The user may have corrected the cause in the meantime."""
+"""Start again what had failed before a step began. The user may have corrected the cause in the meantime.
+
+After such a correction, the pod may stay in back-off for minutes, and the controller's last event still reports the old
+error. The new attempt would fail at once with the old cause. So `OldFindings` remembers the objects at the start of the
+wait; it compares no clocks, because the cluster's may differ. A finding counts again when the objects show a newer
+failure, or when the controller must have retried long ago.
+"""
 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods, is_backing_off, may_fail_once_more
+from bevel_tui.diagnosis.object_fields import events_about, reports_back_off
+from bevel_tui.diagnosis.relations.rollouts import REVISION
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.findings import Finding
 from bevel_tui.records.kubernetes.readiness import judge_readiness
-from bevel_tui.records.objects import Pod, Workload
+from bevel_tui.records.objects import KubeEvent, KubeObject, Pod, Workload
+from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
 #: seconds within which a watch must report an object that was created again
 _SEEN = 30.0
+#: seconds after which an unchanged finding counts: kubelet and scheduler retry after 300 s at the latest, a controller
+#: after up to 1000 s (client-go, DefaultControllerRateLimiter)
+PATIENCE = 1030.0
+
+#: kinds that Kubernetes retries by itself; findings about other kinds always count
+_TRIED_AGAIN = {"Pod", "Job", "StatefulSet", "DaemonSet", "Deployment", "ReplicaSet", "PersistentVolumeClaim"}
+#: the code of a Job that has failed finally and is not retried
+_GAVE_UP = "JOB-BACKOFF"
+
+Signs = tuple[Hashable, ...]
+TEMPLATE = "pod-template-hash"
 
 
 @dataclass(slots=True)
@@ -63,8 +84,7 @@ class EarlierFailures:
                     await self._delete_stuck_pod(pod, ref.name)
 
     async def _delete_stuck_pod(self, pod: Pod, stateful_set: str) -> None:
-        name, namespace = pod.name, self.objects.step.namespace
-        access = self.objects.ctx.access(self.objects.step)
+        name, namespace, access = pod.name, self.objects.step.namespace, self.objects.access
         try:
             is_deleted = await access.client.delete(ObjectRef("v1", "Pod", name, namespace), uid=pod.uid)
         except ApiError as error:
@@ -96,10 +116,9 @@ class EarlierFailures:
                 await self._delete_waiting_pod(pod)
 
     async def _delete_waiting_pod(self, pod: Pod) -> None:
-        step = self.objects.step
-        ref = ObjectRef("v1", "Pod", pod.name, step.namespace)
+        ref = ObjectRef("v1", "Pod", pod.name, self.objects.step.namespace)
         try:
-            is_deleted = await self.objects.ctx.access(step).client.delete(ref, uid=pod.uid)
+            is_deleted = await self.objects.access.client.delete(ref, uid=pod.uid)
         except ApiError as error:
             if error.status not in {403, 409}:
                 raise
@@ -118,18 +137,124 @@ class EarlierFailures:
             self._report(
                 f"bevel-tui is recreating Job {ref.namespace}/{ref.name} because the Job failed before this step started."
             )
-            await recreate_job(self.objects.ctx.access(self.objects.step).client, ref, "failed")
+            await recreate_job(self.objects.access.client, ref, "failed")
             await self._wait_for_new_job(ref, job.uid)
 
     async def _wait_for_new_job(self, ref: ObjectRef, former_uid: str) -> None:
         """Wait until the watch reports the new Job. Raises TimeoutError."""
         object_cache = self.objects.object_cache
         async with asyncio.timeout(_SEEN):
-            while True:
-                job = self.objects.find(ref)
-                if job is not None and job.uid != former_uid:
-                    return
+            while (job := self.objects.find(ref)) is None or job.uid == former_uid:
                 await object_cache.changed(object_cache.stamp, 1.0)
 
     def _report(self, text: str) -> None:
         self.objects.ctx.notify(self.objects.step, text)
+
+
+def failure_signs(snapshot: ClusterSnapshot, finding: Finding) -> Signs:
+    """Return values that change when the object of a finding fails again.
+
+    These are its uid, the counts of its events, and the restart counts of its containers. Events that only report a
+    back-off are left out, because nothing was tried again.
+    """
+    obj = snapshot.find(finding.kind, finding.namespace, finding.name)
+    if obj is None:
+        return ()
+    events = map(KubeEvent, events_about(snapshot, obj, finding.kind))
+    counts = ((event.name, event.count, event.last_seen_at) for event in events if not reports_back_off(event))
+    return (obj.uid, *counts, *((status.name, status.restarts) for status in Pod(obj).all_statuses))
+
+
+@dataclass(slots=True)
+class OldFindings:
+    """State at the start of one wait. `now` is in seconds of a monotonic clock."""
+
+    _seen: dict[str, Signs] = field(default_factory=dict)
+    _since: float | None = None
+
+    def judge(self, snapshot: ClusterSnapshot, findings: Iterable[Finding], now: float) -> list[Finding]:
+        """Return the findings. Those without a new failure since the start of the wait are no longer terminal."""
+        findings = list(findings)
+        if self._since is None:
+            self._since = now
+            self._seen = {finding.id: failure_signs(snapshot, finding) for finding in findings if _is_retried(finding)}
+        if now - self._since >= PATIENCE:
+            return findings
+        return [
+            finding.model_copy(update={"terminal": False})
+            if _is_retried(finding) and self._seen.get(finding.id) == failure_signs(snapshot, finding)
+            else finding
+            for finding in findings
+        ]
+
+
+def _is_retried(finding: Finding) -> bool:
+    return finding.terminal and finding.kind in _TRIED_AGAIN and finding.code != _GAVE_UP
+
+
+def find_stuck_pods(stateful_set: KubeObject, pods: Iterable[Pod]) -> tuple[Pod, ...]:
+    """Return the pods that must be deleted before Kubernetes applies the StatefulSet's new template to them.
+
+    Kubernetes does not replace a StatefulSet's pod that never became ready, even after the template changed
+    (kubernetes/kubernetes#67250). With OrderedReady the controller waits for that pod, and with OnDelete for the user. The
+    documented solution is to delete the pod ("Forced rollback" in the manual).
+
+    Empty while the controller has not observed the newest template, and if the controller replaces the pods itself.
+    """
+    spec, update = stateful_set.spec, _newest_revision(stateful_set)
+    is_parallel = spec.text("podManagementPolicy") == "Parallel"
+    if update is None or (is_parallel and spec.text("updateStrategy", "type") != "OnDelete"):
+        return ()
+    partition = spec.number("updateStrategy", "rollingUpdate", "partition")
+    outdated = _select_outdated_in_set(stateful_set, pods)
+    return tuple(
+        pod for pod in outdated if not pod.is_being_deleted and not pod.is_ready and _ordinal_of(pod) >= partition
+    )
+
+
+def find_outdated_pods(stateful_sets: Iterable[KubeObject], pods: Sequence[Pod]) -> frozenset[str]:
+    """Return the uids of pods with a previous template of their workload. Their errors do not end the wait for the new one."""
+    outdated = [pod for stateful_set in stateful_sets for pod in _select_outdated_in_set(stateful_set, pods)]
+    by_deployment: dict[str, list[Pod]] = {}
+    for pod in pods:
+        if pod.owner.kind == "ReplicaSet" and TEMPLATE in pod.labels:
+            by_deployment.setdefault(pod.owner.name.rpartition("-")[0], []).append(pod)
+    for deployment_pods in by_deployment.values():
+        # ReplicaSets are not watched; the newest pod has the newest template
+        newest = max(deployment_pods, key=lambda pod: pod.created_at or 0.0)
+        outdated += [pod for pod in deployment_pods if pod.labels[TEMPLATE] != newest.labels[TEMPLATE]]
+    return frozenset(pod.uid for pod in outdated)
+
+
+def _select_outdated_in_set(stateful_set: KubeObject, pods: Iterable[Pod]) -> list[Pod]:
+    own_pods = [pod for pod in pods if any(owner.uid and owner.uid == stateful_set.uid for owner in pod.owners)]
+    update = _newest_revision(stateful_set)
+    if update is not None:
+        return [pod for pod in own_pods if pod.labels.get(REVISION) != update]
+    has_observed_previous_template = stateful_set.status.flag("observedGeneration")
+    return own_pods if has_observed_previous_template else []
+
+
+def is_backing_off(pod: Pod) -> bool:
+    """Whether a pod only waits for the kubelet's next attempt, which can take 5 minutes. Its controller creates a new
+    one at once if it is deleted. Pods with a running container are left out, because its work would be interrupted."""
+    if not pod.owner or pod.is_being_deleted or any("running" in status.part("state") for status in pod.all_statuses):
+        return False
+    return any(status.waiting.reason.endswith("BackOff") for status in pod.all_statuses)
+
+
+def may_fail_once_more(job: Workload) -> bool:
+    """Whether a Job goes on after one more failure. The deletion of its pod counts as one."""
+    return job.status.number("failed") + 1 < job.spec.number("backoffLimit", default=6)
+
+
+def _newest_revision(stateful_set: KubeObject) -> str | None:
+    """Return the revision of the newest template, or None if its controller has not observed it."""
+    if stateful_set.status.number("observedGeneration") < stateful_set.meta.number("generation"):
+        return None
+    return stateful_set.status.text("updateRevision") or None
+
+
+def _ordinal_of(pod: Pod) -> int:
+    number = pod.name.rpartition("-")[2]
+    return int(number) if number.isdigit() else 0

@@ -6,12 +6,14 @@ import re
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.operations.deploy.install.object_steps import replace_data
 from bevel_tui.operations.deploy.install.wait_for_bundle import wait_for_content
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.ownership import senders
 from bevel_tui.plan.private_material_filter import Material, extract, recode_data
+from bevel_tui.plan.step_queries import find_producer, list_private_keys
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import HandoffMoved
 from bevel_tui.records.labels import network_labels
@@ -43,9 +45,7 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
     if not await _write_target(ctx, step, target, material):
         return Result("unchanged")
     ctx.record_change(step)
-    _report_handoff(
-        ctx, step, material, f"{step.target_cluster}/{target.namespace}/{target.kind} {target.name}", origin
-    )
+    _report_handoff(ctx, step, material, _name_place(step.target_cluster, target), origin)
     return Result("ok")
 
 
@@ -64,13 +64,13 @@ def _is_in_place(ctx: RunContext, step: HandoffStep) -> bool:
 
 
 def _has_source_changed(ctx: RunContext, step: HandoffStep) -> bool:
-    source = ctx.producer(step.source, step.cluster)
+    source = find_producer(ctx.plan.steps, step.source, step.cluster)
     return source is not None and source.id in ctx.progress.changed
 
 
 async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, str] | Result:
     """Return the material and its origin, or the result of a step that ends without it."""
-    private = ctx.private_keys(step.source, step.cluster)
+    private = list_private_keys(ctx.plan.steps, step.source, step.cluster)
     if step.policy == "frozen" and step.target_step is not None:
         own_copy = await _own_copy(ctx, step)
         if own_copy is not None:
@@ -80,7 +80,6 @@ async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, s
     if step.log is not None:
         return await _from_log(ctx, step, step.log)
     source = await ctx.access(step).client.get(step.source)
-    origin = f"{step.cluster}/{step.source.namespace}/{step.source.kind} {step.source.name}"
     if source is None:
         target = step.target_object
         if target is not None and await ctx.clusters[step.target_cluster].client.get(target) is not None:
@@ -93,7 +92,11 @@ async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, s
             remedy=f"Check the Job that creates the object: {kubectl(ctx.access(step).context, step.source.namespace)} "
             "get jobs,pods",
         )
-    return extract(step, source, private), origin
+    return extract(step, source, private), _name_place(step.cluster, step.source)
+
+
+def _name_place(cluster: str, ref: ObjectRef) -> str:
+    return f"{cluster}/{ref.namespace}/{ref.kind} {ref.name}"
 
 
 async def _wait_for_bundle(
@@ -109,27 +112,24 @@ async def _wait_for_bundle(
 
 
 async def source_object(access: ConnectedCluster, step: HandoffStep) -> MutableObject | None:
-    """Return the current source object of a handoff; None if it, or the value in a log, does not exist.
-
-    Raises ApiError.
-    """
+    """Return the source object of a handoff; None if it, or the value in a log, does not exist. Raises ApiError."""
     if step.log is None:
         return await access.client.get(step.source)
     lines = await access.client.logs(str(step.source.namespace), step.source.name, step.log.container, tail=_LOG_LINES)
-    logged_value = _find_in_log(lines, step.log)
-    return None if logged_value is None else {"apiVersion": "v1", "kind": "Pod", "data": {str(step.key): logged_value}}
+    return _find_in_log(step, step.log, lines)
 
 
-def _find_in_log(lines: tuple[str, ...], log: ContainerLog) -> str | None:
-    return next((match[1] for line in reversed(lines) if (match := re.fullmatch(log.pattern, line.strip()))), None)
+def _find_in_log(step: HandoffStep, log: ContainerLog, lines: tuple[str, ...]) -> MutableObject | None:
+    """Return the last logged value, as the data of a source object."""
+    value = next((match[1] for line in reversed(lines) if (match := re.fullmatch(log.pattern, line.strip()))), None)
+    return None if value is None else {"apiVersion": "v1", "kind": "Pod", "data": {str(step.key): value}}
 
 
 async def _from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tuple[Material, str]:
     """Return the value that a container wrote into its log. It is checked for private data like all other material."""
     access, namespace, pod = ctx.access(step), str(step.source.namespace), step.source.name
     lines = await access.client.logs(namespace, pod, log.container, tail=_LOG_LINES)
-    logged_value = _find_in_log(lines, log)
-    if logged_value is None:
+    if (source := _find_in_log(step, log, lines)) is None:
         raise BevelError(
             Code.STEP_FAILED,
             f"Container {log.container} of pod {namespace}/{pod} has not written the value that {step.id} must copy"
@@ -137,7 +137,6 @@ async def _from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tu
             remedy=f"Read the log: {kubectl(access.context, namespace)} logs {pod} "
             f"-c {log.container}. To write the value again, delete the pod.",
         )
-    source = {"apiVersion": "v1", "kind": "Pod", "data": {str(step.key): logged_value}}
     return extract(step, source), f"log of {step.cluster}/{namespace}/{pod}"
 
 
@@ -169,9 +168,7 @@ async def _write_target(ctx: RunContext, step: HandoffStep, target: ObjectRef, m
         return await create_missing(client, new_object) or await _write_target(ctx, step, target, material)
     if step.policy == "frozen" or KubeObject(existing_target).data == data:
         return False
-    existing_target["data"] = data
-    existing_target["metadata"].pop("managedFields", None)
-    await client.replace(existing_target)
+    await replace_data(client, existing_target, data)
     return True
 
 

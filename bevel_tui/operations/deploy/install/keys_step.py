@@ -13,7 +13,7 @@ from datetime import UTC, datetime, timedelta
 
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.operations.deploy.install.secret_step import build_secret
+from bevel_tui.operations.deploy.install.object_steps import build_secret, replace_data
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import node_keys
@@ -76,8 +76,7 @@ async def _write_passwords(ctx: RunContext, step: PasswordsStep) -> Result:
             entries |= await _make_entries(client, password)
     data |= _encode(entries)
     if secret is not None:
-        secret["metadata"].pop("managedFields", None)
-        await client.replace({**secret, "data": data})
+        await replace_data(client, secret, data)
         return Result("ok")
     if not await create_missing(client, build_secret(ctx, step, data)):
         return await _write_passwords(ctx, step)

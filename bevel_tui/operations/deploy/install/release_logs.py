@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import re
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, select_error_lines
-from bevel_tui.operations.deploy.install.job_errors import JobErrors
+from bevel_tui.diagnosis.logs.log_lines import is_error, remove_escape_codes, select_error_lines
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.records.events import LogLine
 from bevel_tui.records.findings import Finding
@@ -21,6 +21,16 @@ _LOG_LINES = 40
 #: seconds between two reads of the logs of running containers
 _READ_EVERY = 2.0
 _NUMBERS = re.compile(r"[0-9a-f]{8,}|\d+")
+#: number of attempts with the same error after which a Job counts as failed
+ATTEMPTS = 3
+#: seconds that another component gets to start if the error says that it does not respond. A cluster's DNS caches the
+#: negative answer for a missing name as long, so only a later attempt counts.
+STARTING = 30.0
+
+_ERROR = re.compile(r"\b(?:error|panic|fatal)\b", re.IGNORECASE)
+#: numbers, times and identifiers, which differ between attempts
+_VARIES = re.compile(r"\b[0-9a-f]{8,}\b|\d+", re.IGNORECASE)
+_UNANSWERED = re.compile(r"connection refused|no such host|timed? ?out|could not resolve|unavailable", re.IGNORECASE)
 
 
 def count_overlap(before: tuple[str, ...], now: tuple[str, ...]) -> int:
@@ -32,6 +42,79 @@ def count_overlap(before: tuple[str, ...], now: tuple[str, ...]) -> int:
     return 0
 
 
+@dataclass(slots=True)
+class _RepeatedError:
+    """An error that occurs repeatedly. `silent` means that the attempt succeeded nevertheless."""
+
+    line: str
+    evidence: tuple[str, ...]
+    silent: bool
+    since: float
+    #: time when the latest attempt ended
+    until: float = 0.0
+    times: int = 0
+
+
+@dataclass(slots=True)
+class JobErrors:
+    """The errors in the logs of a release's Jobs, over all their attempts. `now` is in seconds of a monotonic clock.
+
+    Kubernetes retries a failed Job with a back-off that doubles each time. Some of Bevel's Jobs also succeed without their
+    result. The log shows the error after the first attempt. If it occurs three times, a further retry will not help.
+    """
+
+    #: errors by Job and container
+    _latest: dict[str, dict[str, _RepeatedError]] = field(default_factory=dict)
+
+    def ended(self, job: str, container: str, lines: Iterable[str], now: float, *, failed: bool) -> None:
+        """Add an attempt of a Job's container. `failed` means that its exit code was not 0."""
+        excerpt = select_error_lines(lines)
+        errors = [line.strip() for line in excerpt if _ERROR.search(line) and is_error(line)]
+        errors_by_container = self._latest.setdefault(job, {})
+        if not errors and not failed:
+            errors_by_container.pop(container, None)
+            return
+        line = errors[0] if errors else excerpt[-1].strip() if excerpt else "its log is empty"
+        trouble = errors_by_container.get(container)
+        if trouble is None or _VARIES.sub("#", trouble.line) != _VARIES.sub("#", line):
+            trouble = _RepeatedError(line, excerpt, not failed, now)
+        trouble.times += 1
+        trouble.until = now
+        trouble.silent = not failed
+        errors_by_container[container] = trouble
+
+    def findings(self, cluster: str, jobs: Iterable[ObjectRef], missing: tuple[ObjectRef, ...]) -> Iterator[Finding]:
+        """Yield findings for `jobs` that are not done. Attempts that succeeded count while products are `missing`."""
+        for ref in jobs:
+            errors = [error for error in self._latest.get(ref.name, {}).values() if missing or not error.silent]
+            if errors:
+                worst = max(errors, key=lambda error: (not error.silent, error.times))
+                yield _describe_error(cluster, ref, worst, missing)
+
+
+def _describe_error(cluster: str, job: ObjectRef, error: _RepeatedError, missing: tuple[ObjectRef, ...]) -> Finding:
+    is_starting = bool(_UNANSWERED.search(" ".join(error.evidence))) and error.until - error.since < STARTING
+    is_terminal = error.times >= ATTEMPTS and not is_starting
+    lacking = f" without creating {missing[0].kind} {missing[0].name}" if error.silent else ""
+    often = f"{error.times} times with the same error" if error.times > 1 else "with an error"
+    kubectl = f"kubectl --context CONTEXT -n {job.namespace}"
+    remedy = f"Fix the error shown in the log, then deploy again. For details, run: {kubectl} logs job/{job.name} --all-containers"
+    if not error.evidence:
+        remedy = f"The state of its pod says why it ended: {kubectl} describe pod -l job-name={job.name}"
+    return Finding(
+        code="JOB-NO-RESULT" if error.silent else "JOB-BACKOFF",
+        severity="error" if is_terminal else "warning",
+        cluster=cluster,
+        namespace=job.namespace,
+        kind="Job",
+        name=job.name,
+        cause=f"Job {job.name} ended{lacking} {often}: {error.line}",
+        evidence=tuple(line.strip() for line in error.evidence),
+        remedy=remedy,
+        terminal=is_terminal,
+    )
+
+
 class _EndedContainer(NamedTuple):
     """A container whose log is to be read.
 
@@ -40,8 +123,7 @@ class _EndedContainer(NamedTuple):
     - `job`: the name of its Job, if this step started it
     """
 
-    namespace: str
-    pod: str
+    pod: Pod
     name: str
     restarts: bool
     failed: bool
@@ -73,11 +155,11 @@ class ReleaseLogs:
         ctx, cluster = self.objects.ctx, self.objects.step.cluster
         ended_containers = self._find_ended_containers(snapshot)
         for container in ended_containers:
-            source = f"{container.namespace}/{container.pod}/{container.name}"
-            lines = await self._read(container.namespace, container.pod, container.name, previous=container.restarts)
+            source = f"{container.pod.namespace}/{container.pod.name}/{container.name}"
+            lines = await self._read(container.pod, container.name, previous=container.restarts)
             if container.failed and not container.restarts and await self._has_restarted(container):
                 # that was the log of the new attempt, which does not tell why the first one failed
-                lines = await self._read(container.namespace, container.pod, container.name, previous=True)
+                lines = await self._read(container.pod, container.name, previous=True)
             if lines and container.failed:
                 ctx.failure_logs.setdefault(cluster, {})[source] = lines
             if container.job is not None:
@@ -103,10 +185,7 @@ class ReleaseLogs:
                 if end and matters and key not in fetched:
                     fetched.add(key)
                     job = workload.name if is_own_job else None
-                    restarts = not status.terminated
-                    ended_containers.append(
-                        _EndedContainer(str(pod.namespace), pod.name, status.name, restarts, failed, job)
-                    )
+                    ended_containers.append(_EndedContainer(pod, status.name, not status.terminated, failed, job))
         return ended_containers
 
     async def _follow_running(self, snapshot: ClusterSnapshot) -> None:
@@ -126,7 +205,7 @@ class ReleaseLogs:
         for status in pod.all_statuses:
             if not status.running:
                 continue
-            lines = await self._read(str(pod.namespace), pod.name, status.name)
+            lines = await self._read(pod, status.name)
             if is_watched:
                 self._report(f"{pod.namespace}/{pod.name}/{status.name}", lines, "output")
             if step.waits_up_to and lines and lines[-1] != self._progress:
@@ -135,17 +214,20 @@ class ReleaseLogs:
 
     async def _has_restarted(self, container: _EndedContainer) -> bool:
         """Whether a container that had ended runs again. A kubelet restarts it at once after its first failure."""
-        client = self.objects.ctx.access(self.objects.step).client
         try:
-            pod = Pod(await client.get(ObjectRef("v1", "Pod", container.pod, container.namespace)))
+            pod = Pod(
+                await self.objects.access.client.get(
+                    ObjectRef("v1", "Pod", container.pod.name, container.pod.namespace)
+                )
+            )
         except ApiError:
             return False
         return any(status.name == container.name and "running" in status.part("state") for status in pod.all_statuses)
 
-    async def _read(self, namespace: str, pod: str, container: str, *, previous: bool = False) -> tuple[str, ...]:
+    async def _read(self, pod: Pod, container: str, *, previous: bool = False) -> tuple[str, ...]:
+        client = self.objects.access.client
         try:
-            client = self.objects.ctx.access(self.objects.step).client
-            return await client.logs(namespace, pod, container, previous=previous, tail=_LOG_LINES)
+            return await client.logs(str(pod.namespace), pod.name, container, previous=previous, tail=_LOG_LINES)
         except ApiError:
             return ()  # logs are optional evidence
 

@@ -2,21 +2,26 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_complete
+from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
+from bevel_tui.plan.step_queries import add_needed_ids, list_rendered, map_needs, select_releases
+from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_complete, judge_readiness
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, StepNeed
+from bevel_tui.tasks import gather_or_stop
 
 _ALWAYS = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim")
 _PRODUCED = ("Secret", "ConfigMap")
+#: returns the last observed state of an object, or None
+Find = Callable[[ObjectRef], KubeObject | None]
 
 
 class RenderedObject(NamedTuple):
@@ -59,20 +64,26 @@ class ReleaseObjects:
     @classmethod
     def of(cls, ctx: RunContext, step: ReleaseStep) -> ReleaseObjects:
         """Return the objects that the plan expects of `step`."""
-        targets = awaited_objects(step, (item.ref for item in step.expects if not item.hook))
+        targets = awaited_objects(step, list_rendered(step, with_hooks=False))
         return cls(ctx, step, targets, tuple(item.ref for item in step.expects if item.hook))
+
+    @property
+    def access(self) -> ConnectedCluster:
+        """The release's cluster."""
+        return self.ctx.access(self.step)
+
+    def _get_cache(self, namespace: str | None) -> ObjectCache:
+        return self.ctx.tools.watcher.object_cache(self.step.cluster, self.access.client, namespace)
 
     @property
     def object_cache(self) -> ObjectCache:
         """The watched objects in the release's namespace."""
-        return self.ctx.tools.watcher.object_cache(
-            self.step.cluster, self.ctx.access(self.step).client, self.step.namespace
-        )
+        return self._get_cache(self.step.namespace)
 
     @property
     def cluster_cache(self) -> ObjectCache:
         """The watched cluster-scoped objects."""
-        return self.ctx.tools.watcher.object_cache(self.step.cluster, self.ctx.access(self.step).client, None)
+        return self._get_cache(None)
 
     async def follow(self, parts: Iterable[ObjectRef] = ()) -> None:
         """Start the watches, and return when the existing objects are known. Raises ApiError (403...).
@@ -85,7 +96,7 @@ class ReleaseObjects:
         cluster_kinds = _list_watched_kinds(self.targets, is_namespaced=False)
         has_claims = any(ref.kind in {"StatefulSet", "PersistentVolumeClaim"} for ref in self.targets)
         needs_classes = has_claims or any(ref.kind == "StorageClass" for ref in parts)
-        await asyncio.gather(
+        await gather_or_stop(
             self.object_cache.follow((*_ALWAYS, *kinds, *(ref.kind for ref in parts if ref.namespace))),
             self.cluster_cache.follow((*cluster_kinds, "StorageClass") if needs_classes else cluster_kinds),
         )
@@ -139,32 +150,21 @@ class ReleaseObjects:
             )
         return self._needed[partly]
 
-    def _needed_releases(self, partly: bool) -> Iterable[ReleaseStep]:
-        needed_releases = []
-        visited = set() if partly else {wait.step for wait in self.step.waits if wait.early}
-        names = list(self.step.needs)
-        while names:
-            step = self.ctx.progress.steps.get(names.pop())
-            if step is None or step.cluster != self.step.cluster or step.id in visited:
-                continue
-            visited.add(step.id)
-            names += step.needs
-            if isinstance(step, ReleaseStep):
-                needed_releases.append(step)
-        return needed_releases
+    def _needed_releases(self, partly: bool) -> list[ReleaseStep]:
+        early_ids = () if partly else {wait.step for wait in self.step.waits if wait.early}
+        steps = [
+            s for s in self.ctx.progress.steps.values() if s.cluster == self.step.cluster and s.id not in early_ids
+        ]
+        needed_ids = add_needed_ids(map_needs(steps), self.step.needs)
+        return [step for step in select_releases(steps) if step.id in needed_ids]
 
     async def watch_needed_releases(self) -> None:
         """Watch the pods of needed releases in other namespaces, if permitted. Repeated calls have no effect."""
         if self._other_caches:
             return
         namespaces = {name for name, _, _ in self.needed_workloads(partly=True) if name} - {self.step.namespace}
-        client = self.ctx.access(self.step).client
-        self._other_caches = tuple(
-            self.ctx.tools.watcher.object_cache(self.step.cluster, client, name) for name in sorted(namespaces)
-        )
-        await asyncio.gather(
-            *(object_cache.follow(("Pod", "Event", "StatefulSet")) for object_cache in self._other_caches)
-        )
+        self._other_caches = tuple(map(self._get_cache, sorted(namespaces)))
+        await gather_or_stop(*(cache.follow(("Pod", "Event", "StatefulSet")) for cache in self._other_caches))
 
     def find_missing_products(self) -> tuple[ObjectRef, ...]:
         """Return the Secrets and ConfigMaps that the release's Jobs have not created, or not completely."""
@@ -176,3 +176,55 @@ class ReleaseObjects:
             and product.ref.kind not in self.object_cache.errors
             and not is_complete(product, self.object_cache.get(product.ref.kind, product.ref.name))
         )
+
+
+@dataclass(slots=True)
+class ReleaseParts:
+    """Reports the parts of a release that other steps wait for instead of its end (`StepNeed`), as soon as they exist.
+
+    Objects that existed before the installation do not count, because the release's Jobs may still change them.
+    """
+
+    wanted: tuple[StepNeed, ...] = ()
+    hold: TaskHold | None = None
+    #: data keys that are added after the creation of the object
+    later: Mapping[ObjectRef, tuple[str, ...]] = field(default_factory=dict)
+    _former: frozenset[str] = field(default_factory=frozenset)
+
+    @property
+    def objects(self) -> frozenset[ObjectRef]:
+        """The objects to watch."""
+        return frozenset(ref for need in self.wanted for ref in need.objects)
+
+    def remember(self, find: Find) -> None:
+        """Record the objects that existed before this installation."""
+        existing_objects = [find(ref) for need in self.wanted if need.until == "made" for ref in need.objects]
+        self._former = frozenset(obj.uid for obj in existing_objects if obj is not None)
+
+    def reached(self, moment: Literal["begun", "applied"]) -> None:
+        """Report that the installation begins, or that Helm has finished."""
+        self._report_needs(need for need in self.wanted if need.until == moment)
+
+    def report_existing(self, find: Find) -> None:
+        """Report the parts that exist now."""
+        self._report_needs(
+            need for need in self.wanted if need.until in ("made", "ready") and self._is_reached(need, find)
+        )
+
+    def _is_reached(self, need: StepNeed, find: Find) -> bool:
+        for ref in need.objects:
+            existing_object = find(ref)
+            if existing_object is None or existing_object.is_being_deleted:
+                return False
+            if set(self.later.get(ref, ())) - set(existing_object.data):
+                return False
+            if need.until == "made" and existing_object.uid in self._former:
+                return False
+            if need.until == "ready" and judge_readiness(ref.kind, existing_object).state != "ready":
+                return False
+        return True
+
+    def _report_needs(self, needs: Iterable[StepNeed]) -> None:
+        if self.hold is not None:
+            for need in needs:
+                self.hold.reached(need)

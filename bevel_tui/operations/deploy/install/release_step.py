@@ -7,23 +7,30 @@ that a hook that cannot succeed ends the step before Helm's timeout.
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 from dataclasses import replace
+from functools import partial
 
+from bevel_tui.clusters.nodes.node_control import read_pods
+from bevel_tui.clusters.nodes.node_pods import NodePods, judge_pod
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.node_turns import wait_for_turn
-from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
-from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
+from bevel_tui.operations.deploy.install.release_objects import ReleaseParts
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_deleted_objects
-from bevel_tui.operations.deploy.install.wait_for_ledger import take_ledger
-from bevel_tui.operations.deploy.install.wait_for_return import wait_for_return
-from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
+from bevel_tui.operations.deploy.install.wait_for_ledger import resume_ledger, take_ledger
+from bevel_tui.operations.deploy.install.wait_until_ready import STOPPED_WAIT, ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
 from bevel_tui.plan.decide import gateway_users, loss_gate
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser, list_consensus_sets
+from bevel_tui.plan.running.running import Running, pair_each
+from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.objects import Pod
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import helm
 
 #: seconds of the step's timeout that are not passed to Helm as the timeout for hooks
@@ -32,6 +39,8 @@ _MARGIN = 10.0
 _EXTENDABLE = 86400.0
 #: seconds for hooks in a step without a timeout
 _HOOK_TIMEOUT = 900
+#: seconds between two reads of a log
+_AGAIN = 1.0
 
 
 async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: float | None) -> Result:
@@ -40,8 +49,7 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
     decision = _decide_with_files(ctx, step, ctx.decisions[step.id])
     if decision.action == "refuse":
         return _refusal_result(ctx, step, decision)
-    ledger_result = await take_ledger(ctx, step) or await resume_ledger(ctx, step)
-    if ledger_result is not None:
+    if ledger_result := await take_ledger(ctx, step) or await resume_ledger(ctx, step):
         return ledger_result
     step = decision.form or decision.uncorrected or step
     waiting = ReleaseWait.of(ctx, step)
@@ -54,7 +62,10 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
         return failure
     hold.release()
     waiting.parts.reached("applied")
-    return await _wait_until_ready(ctx, step, decision, waiting)
+    unfinished = await waiting.until()
+    if unfinished is None and decision.action != "none" and step.id in ctx.schedule.in_turn:
+        unfinished = await _wait_for_return(ctx, step, waiting)
+    return unfinished or Result("unchanged" if decision.action == "none" else "ok")
 
 
 def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Decision:
@@ -77,7 +88,7 @@ async def _install(
         return unfinished
     hook_timeout = _choose_hook_timeout(deadline, extendable=ctx.control is not None)
     ctx.progress.changed.add(step.id)
-    await wait_for_deleted_objects(ctx, step, waiting, repaired=decision.action == "repair")
+    await wait_for_deleted_objects(ctx, step, waiting.objects.object_cache, repaired=decision.action == "repair")
     if decision.action == "install":
         ctx.progress.created.add(step.id)
         if await ctx.evaluate(lambda now: now.running.has_data(step)):
@@ -100,19 +111,6 @@ def _choose_hook_timeout(deadline: float | None, *, extendable: bool) -> int:
     return max(10, int(seconds_left))
 
 
-async def _wait_until_ready(ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait) -> Result:
-    """Wait for the release's objects, and for consensus if its node is changed in turn with others."""
-    verdict = await waiting.until()
-    if verdict.ready and decision.action != "none" and step.id in ctx.schedule.in_turn:
-        verdict = await wait_for_return(ctx, step, waiting)
-    if verdict.cause is not None:
-        finding = waiting.named(verdict.cause)
-        return Result.failed(finding.cause, finding.remedy)
-    if not verdict.ready:
-        return Result("cancelled", "stopped while waiting for its objects; Helm had finished")
-    return Result("unchanged" if decision.action == "none" else "ok")
-
-
 def _refusal_result(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Result:
     context = ctx.access(step).context
     message = f"bevel-tui will not change release {step.namespace}/{step.release}: {decision.cause}."
@@ -123,3 +121,42 @@ def _refusal_result(ctx: RunContext, step: ReleaseStep, decision: Decision) -> R
         f"Check the release status: {helm(context, step.namespace)} status {step.release}; "
         "after ten minutes, bevel-tui treats a pending operation as interrupted.",
     )
+
+
+async def _wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait) -> Result | None:
+    """Wait until a restarted node takes part in consensus, or a peer has started. Its pod is ready long before that."""
+    is_voter = find_consensus_container(step.chart) is not None
+    goal = "take part in consensus" if is_voter else "endorse transactions"
+    sets = list_consensus_sets(step) or list_rendered(step, "StatefulSet")
+    node = NodePods.of_release(ctx.access(step), ctx.network, step, sets)
+    loop = asyncio.get_running_loop()
+    began, is_reported = loop.time(), False
+    while is_voter or find_endorser(step.chart) is not None:
+        # the step itself does not wait for these; they are read first, so that the list has their new pods
+        unready = await ctx.evaluate(lambda now: _list_unready_pods(now.running, step, sets))
+        silent = await _list_silent_pods(node, waiting.objects.history, began, unready)
+        if not silent:
+            break
+        if not is_reported:
+            ctx.report_wait(step, *(f"Pod {name} to {goal} again" for name in silent))
+            is_reported = True
+        if await ctx.cancel.pause(_AGAIN):
+            return STOPPED_WAIT
+        if unfinished := await waiting.until():
+            return unfinished
+    if ctx.schedule.stops is not None:
+        ctx.schedule.stops.note_return(step.id)
+    return None
+
+
+async def _list_silent_pods(node: NodePods, old_uids: frozenset[str], began: float, unready: list[str]) -> list[str]:
+    """Return the `unready` pods, or else the new ones that do not work yet."""
+    # list the pods again, because the watch of pods can be later than that of StatefulSets
+    new_pods = [pod for pod in map(Pod, await read_pods(node)) if pod.uid not in old_uids]
+    waited = asyncio.get_running_loop().time() - began
+    return unready or [pod.name for pod in new_pods if await judge_pod(node, pod, waited) != "working"]
+
+
+def _list_unready_pods(running: Running, step: ReleaseStep, sets: Iterable[ObjectRef]) -> list[str]:
+    later = pair_each(partial(running.get, step.cluster), (ref for ref in sets if ref in step.later))
+    return [f"{ref.name}-0" for ref, obj in later if judge_readiness(ref.kind, obj).state != "ready"]

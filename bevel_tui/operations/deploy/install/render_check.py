@@ -9,13 +9,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import NoReturn
 
-from bevel_tui.clusters import cluster_values
-from bevel_tui.clusters.cluster_values import fill_object_values
-from bevel_tui.clusters.helm.driver import HelmOperation
-from bevel_tui.operations.deploy.run.step_tools import StepTools
-from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
+from bevel_tui.operations.deploy.run.step_tools import StepTools, describe_operation
+from bevel_tui.plan.decide.decision import may_change, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ClusterFact, ReleaseStep
@@ -28,15 +27,8 @@ async def render_each_chart(proposal: Proposal, tools: StepTools) -> dict[str, s
     Raises BevelError(CHART_RENDER) with Helm's message, and the errors of `ChartProvider.prepare`.
     """
     first: dict[str, ReleaseStep] = {}
-    for step in proposal.plan.steps:
-        decision = proposal.decisions.get(step.id)
-        if (
-            isinstance(step, ReleaseStep)
-            and decision is not None
-            and decision.located is not None
-            and not decision.located.is_placeholder
-            and may_change(decision)
-        ):
+    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
+        if decision.located is not None and not decision.located.is_placeholder and may_change(decision):
             first.setdefault(decision.located.digest, decision.form or step)
     return await render_releases(tools, first.values())
 
@@ -48,7 +40,7 @@ async def render_releases(tools: StepTools, steps: Iterable[ReleaseStep]) -> dic
     async def render(step: ReleaseStep) -> tuple[str, str | None]:
         access = tools.clusters[step.cluster]
         try:
-            known_values = await cluster_values.fill_cluster_values(step.values, access.client, _not_yet)
+            known_values = await fill_cluster_values(step.values, access.client, _not_yet)
             values = tools.secrets.fill(await fill_object_values(known_values, access.client))
         except BevelError as error:
             if error.code is not Code.STEP_FAILED:
@@ -57,15 +49,8 @@ async def render_releases(tools: StepTools, steps: Iterable[ReleaseStep]) -> dic
         async with bound:
             folder = tools.folder / "rehearsal" / step.id.replace("/", "_")
             folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-            operation = HelmOperation(
-                verb="install",
-                release=step.release,
-                namespace=str(step.namespace),
-                kubeconfig=access.kubeconfig,
-                context=access.context,
-                chart=await tools.charts.prepare(step, folder, {}),
-                values=values,
-            )
+            chart = await tools.charts.prepare(step, folder, {})
+            operation = replace(describe_operation("install", step, access), chart=chart, values=values)
             return step.id, await tools.driver.render(operation)
 
     return dict(await gather_all(render(step) for step in steps))

@@ -2,31 +2,42 @@
 
 After a removal, namespaces still end their pods, and gateways' Services wait until the provider removes their load
 balancer. Objects that are applied to a namespace in deletion disappear with it, so the run waits.
-CustomResourceDefinitions need more than waiting (`terminating_crds`).
+
+The API server can miss the deletion of a CustomResourceDefinition, whose objects it deletes first. While its storage for a
+kind is still starting ("storage is (re)initializing", common on a busy machine for unused kinds), the first attempt fails.
+The second attempt reads an outdated copy and meets a conflict. It expects to be called again, but a change of the condition
+alone does not trigger that. The API server then retries only with its next full check, every five minutes [kubernetes:
+apiextensions-apiserver/pkg/controller/finalizer/crd_finalizer.go, seen with 1.34]. Any other change of the object
+triggers the next attempt at once.
 """
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 from collections.abc import Iterable
+from datetime import UTC, datetime
+from typing import Literal
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.operations.deploy.install import terminating_crds
-from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.decide.steps.terminating_namespaces import is_deletion_blocked
+from bevel_tui.plan.decide.steps.object_actions import is_deletion_blocked
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.readiness import has_readiness_rule
+from bevel_tui.records.labels import REMINDED
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
-from bevel_tui.tasks import gather_all
+from bevel_tui.tasks import gather_all, run_tasks
 
 #: seconds that a run waits for the deletion of a namespace; its pods may take 30 s to end
 PATIENCE = 60.0
+#: seconds until the first change that triggers an attempt, and between two such changes
+_REMIND_AFTER = 5.0
 
 
 async def wait_for_namespaces(run: Run, steps: Iterable[NamespaceStep]) -> None:
@@ -42,28 +53,56 @@ async def _wait_for_namespace(run: Run, step: NamespaceStep) -> None:
         await run.cancel.unless_stopped(until_gone(client, ref, is_deletion_blocked), PATIENCE)
 
 
-async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait, *, repaired: bool) -> None:
+async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, cache: ObjectCache, *, repaired: bool) -> None:
     """Wait until those objects of a release that are being deleted are gone. Raises ApiError.
 
     `repaired` means that some of them may be of kinds that are not watched.
     """
     client = ctx.access(step).client
-    definitions = await terminating_crds.definitions_being_deleted(client, step)
-    others = await _list_deleted_objects(client, step, waiting.objects.object_cache, repaired=repaired)
+    definitions = await list_deleted_definitions(client, step)
+    others = await _list_deleted_objects(client, step, cache, repaired=repaired)
     if not definitions and not others:
         return
     ctx.report_wait(step, *(f"{ref.kind} {ref.name} to be deleted" for ref in (*definitions, *others)))
-    await gather_all(
-        [terminating_crds.wait_until_deleted(client, definitions), *(until_gone(client, ref) for ref in others)]
-    )
+    await gather_all([wait_for_definitions(client, definitions), *(until_gone(client, ref) for ref in others)])
 
 
 async def _list_deleted_objects(
     client: ClusterClient, step: ReleaseStep, cache: ObjectCache, *, repaired: bool
 ) -> list[ObjectRef]:
-    planned = [item.ref for item in step.expects if not item.hook and item.ref.kind != "CustomResourceDefinition"]
+    planned = [ref for ref in list_rendered(step, with_hooks=False) if ref.kind != "CustomResourceDefinition"]
     objects = {ref: cache.get(ref.kind, ref.name) for ref in planned if has_readiness_rule(ref.kind)}
     if repaired:
         unwatched = [ref for ref in planned if ref not in objects]
         objects.update(zip(unwatched, await gather_all(map(client.get, unwatched)), strict=True))
     return [ref for ref, obj in objects.items() if KubeObject(obj).is_being_deleted]
+
+
+async def list_deleted_definitions(client: ClusterClient, step: ReleaseStep) -> tuple[ObjectRef, ...]:
+    """Return the definitions of a release that are being deleted. Raises ApiError."""
+    refs = list_rendered(step, "CustomResourceDefinition")
+    definitions = await gather_all(client.get(ref) for ref in refs)
+    return tuple(ref for ref, obj in zip(refs, definitions, strict=True) if KubeObject(obj).is_being_deleted)
+
+
+async def wait_for_definitions(client: ClusterClient, refs: Iterable[ObjectRef]) -> Literal[True]:
+    """Return when the definitions are deleted. Changes them regularly to trigger the API server. Raises ApiError."""
+    await gather_all(_wait_for_one(client, ref) for ref in refs)
+    return True
+
+
+async def _wait_for_one(client: ClusterClient, ref: ObjectRef) -> None:
+    async with run_tasks(_trigger_deletion(client, ref)):
+        await until_gone(client, ref)
+
+
+async def _trigger_deletion(client: ClusterClient, ref: ObjectRef) -> None:
+    """Change an annotation regularly. Errors are ignored, because the deletion may also proceed without the change."""
+    while True:
+        await asyncio.sleep(_REMIND_AFTER)
+        with contextlib.suppress(ApiError):
+            definition = KubeObject(await client.get(ref))
+            if not definition.is_being_deleted:
+                return
+            annotations = {**definition.annotations, REMINDED: datetime.now(UTC).isoformat()}
+            await client.replace({**definition, "metadata": {**definition.meta, "annotations": annotations}})

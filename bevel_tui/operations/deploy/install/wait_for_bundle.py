@@ -12,7 +12,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.ownership import run_needs, senders
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, Step
-from bevel_tui.tasks import run_tasks
+from bevel_tui.tasks import gather_or_stop, run_tasks
 
 
 async def perform(ctx: RunContext, step: Step) -> Result:
@@ -21,9 +21,8 @@ async def perform(ctx: RunContext, step: Step) -> Result:
     Raises ApiError.
     """
     decisions = [ctx.decisions.get(dependant.id) for dependant in ctx.handoffs.awaited_steps[step.id]]
-    if all(decision is not None and decision.action == "none" and decision.ready for decision in decisions):
-        return Result("unchanged")
-    if step.id in ctx.tools.inbox.received.done:
+    are_done = all(decision is not None and decision.action == "none" and decision.ready for decision in decisions)
+    if are_done or step.id in ctx.tools.inbox.received.done:
         return Result("unchanged")
     if await wait_for_content(ctx, step, lambda received: step.id in received.done):
         return Result("ok")
@@ -39,7 +38,7 @@ async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[Receive
     if there(ctx.tools.inbox.received):
         return True
     object_caches = [ctx.tools.watcher.object_cache(name, access.client, HOME) for name, access in ctx.clusters.items()]
-    await asyncio.gather(*(object_cache.follow(("ConfigMap",)) for object_cache in object_caches))
+    await gather_or_stop(*(object_cache.follow(("ConfigMap",)) for object_cache in object_caches))
     reported = False
     anyway = True
     while not ctx.cancel.stopping.is_set():
@@ -67,9 +66,7 @@ def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:
     names = senders(ctx.network, step)
     content = f"with {step.source.kind} {step.source.name}" if isinstance(step, HandoffStep) else f"{step.id} to finish"
     sentences = [f"a bundle from {' or '.join(names)} ({content}): bevel-tui handoff import FILE"]
-    needed_steps = [
-        ctx.progress.steps[name] for name in run_needs(ctx.plan.steps)[step.id] if name in ctx.progress.steps
-    ]
+    needed_steps = map(ctx.progress.steps.get, run_needs(ctx.plan.steps)[step.id])
     gave = {name for s in needed_steps if isinstance(s, HandoffStep) and s.crossing == "export" for name in s.receivers}
     sentences += [
         f"{name} needs your bundle first: bevel-tui handoff export --for {name}" for name in sorted(gave & {*names})

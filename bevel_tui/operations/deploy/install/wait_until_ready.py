@@ -7,17 +7,15 @@ problem ends the wait, and the last log lines of the failed containers are repor
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures
-from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods
+from bevel_tui.clusters.jobs import recreate_job
+from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures, OldFindings, find_outdated_pods
 from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs
-from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
-from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
-from bevel_tui.operations.deploy.install.rerun_jobs_without_output import JobReruns
-from bevel_tui.operations.deploy.install.stale_findings import OldFindings
+from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, ReleaseParts, find_workload
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.events import FindingRaised, ResourceChanged
 from bevel_tui.records.findings import Finding, insert_context
 from bevel_tui.records.kubernetes.readiness import Readiness, has_readiness_rule, is_job_finishing, judge_readiness
@@ -39,14 +37,9 @@ _WAITING_SHOWN = 8
 _ELSEWHERE_AFTER = 10.0
 #: seconds without progress after which the wait also considers releases of which it needed only a part
 _STUCK_AFTER = 30.0
-
-
-@dataclass(frozen=True, slots=True)
-class WaitResult:
-    """The result of a wait: `ready`, or a permanent problem as `cause`. Neither is set if the run is stopped."""
-
-    ready: bool = False
-    cause: Finding | None = None
+STOPPED_WAIT = Result("cancelled", "stopped while waiting for its objects; Helm had finished")
+#: seconds from completion to the first, second and third repetition: watches lag, and a CA or DNS name may need time
+_RERUN_AFTER = (5.0, 15.0, 30.0)
 
 
 @dataclass(slots=True)
@@ -84,40 +77,36 @@ class ReleaseWait:
         self.objects.remember_history()
         self.parts.remember(self.objects.find)
 
-    async def watch_helm(self, ended: asyncio.Event) -> WaitResult:
-        """Observe the release and its hooks until Helm has `ended`, or a permanent problem is found."""
+    async def watch_helm(self, ended: asyncio.Event) -> Finding | None:
+        """Observe the release and its hooks until Helm has `ended`, or a permanent problem is found. Return that."""
         began = asyncio.get_running_loop().time()
         while True:
             stamps = await self._refresh_watches(began)
             self._update_states()
             problem = await self._find_problem(helm=True)
-            if problem is not None:
-                return WaitResult(cause=problem)
-            if ended.is_set():
-                return WaitResult()
+            if problem is not None or ended.is_set():
+                return problem
             await self._wait_for_change(stamps, ended)
 
-    async def until(self) -> WaitResult:
-        """Wait until everything is ready, a permanent problem is found, or the run is stopped."""
+    async def until(self) -> Result | None:
+        """Return None when everything is ready, or the step's result after a permanent problem or a stop."""
         began = asyncio.get_running_loop().time()
         while True:
             stamps = await self._refresh_watches(began)
             await self.earlier_failures.restart()
             is_ready = self._update_states()
-            problem = await self._find_problem(helm=False)
-            if problem is not None:
-                return WaitResult(cause=problem)
+            if problem := await self._find_problem(helm=False):
+                return Result.failed(problem.cause, problem.remedy)
             missing_products = self.objects.find_missing_products()
             if is_ready and not missing_products:
-                return WaitResult(ready=True)
+                return None
             if self.ctx.cancel.stopping.is_set():
-                return WaitResult()
+                return STOPPED_WAIT
             jobs = [job for ref in self.objects.targets if ref.kind == "Job" and (job := self.objects.find(ref))]
             await self.job_reruns.rerun_if_due(jobs, missing_products, asyncio.get_running_loop().time())
-            problem = self._find_missing_result(is_ready, missing_products)
-            if problem is not None:
+            if problem := self._find_missing_result(is_ready, missing_products):
                 self.ctx.emit(FindingRaised(step=self.step.id, finding=problem))
-                return WaitResult(cause=problem)
+                return Result.failed(problem.cause, problem.remedy)
             await self._wait_for_change(stamps, self.ctx.cancel.stopping)
 
     async def _refresh_watches(self, began: float) -> tuple[int, int]:
@@ -204,19 +193,15 @@ class ReleaseWait:
         for finding in findings:
             if finding.terminal:
                 self.logs.report_failure(snapshot, finding)
-                return finding
+                return self._add_context(finding)
         return None
 
     def _find_job_errors(self, *, hooks: bool) -> Iterable[Finding]:
         """Return the errors in the logs of Jobs that are not done."""
         missing_products = () if hooks else self.objects.find_missing_products()
         refs = (*self.objects.targets, *self.objects.hooks) if hooks else self.objects.targets
-        open_jobs = []
-        for ref in refs:
-            if ref.kind != "Job":
-                continue
-            if missing_products or judge_readiness("Job", self.objects.find(ref)).state not in {"ready", "failed"}:
-                open_jobs.append(ref)
+        states = {ref: judge_readiness("Job", self.objects.find(ref)).state for ref in refs if ref.kind == "Job"}
+        open_jobs = [ref for ref, state in states.items() if missing_products or state not in {"ready", "failed"}]
         return self.logs.job_errors.findings(self.step.cluster, open_jobs, missing_products)
 
     def _diagnose(self, snapshot: ClusterSnapshot, *, hooks: bool) -> Iterable[Finding]:
@@ -283,7 +268,7 @@ class ReleaseWait:
             key = (finding.code, finding.kind, finding.name, f"{finding.severity}{finding.terminal}")
             if key not in self._reported_findings:
                 self._reported_findings.add(key)
-                self.ctx.emit(FindingRaised(step=self.step.id, finding=self.named(finding)))
+                self.ctx.emit(FindingRaised(step=self.step.id, finding=self._add_context(finding)))
 
     def _report_reasons(self, findings: Iterable[Finding], *, helm: bool) -> None:
         """Report what the step waits for, if that has changed."""
@@ -305,6 +290,39 @@ class ReleaseWait:
         if not helm:
             yield from (f"{ref.kind} {ref.name} to be created" for ref in self.objects.find_missing_products())
 
-    def named(self, finding: Finding) -> Finding:
-        """Return a copy of the finding with the real context in its commands."""
-        return insert_context(finding, self.ctx.access(self.step).context)
+    def _add_context(self, finding: Finding) -> Finding:
+        return insert_context(finding, self.objects.access.context)
+
+
+@dataclass(slots=True)
+class JobReruns:
+    """Repeats the Jobs of a step that are complete but have not created their objects.
+
+    Bevel's enrolment script has no ``set -e``. If its CA does not listen yet, or the CA's name does not resolve, it logs an
+    error and succeeds without creating Secrets. Kubernetes then never restarts it. Only steps with `ReleaseStep.rerun` are
+    repeated, because another Job might create a second genesis.
+    """
+
+    ctx: RunContext
+    step: ReleaseStep
+    times: int = 0
+    _since: float | None = None
+
+    async def rerun_if_due(self, jobs: Sequence[KubeObject], missing: tuple[ObjectRef, ...], now: float) -> None:
+        """Run the Jobs again if the waiting time has passed. `jobs` are the existing Jobs of the step. Raises ApiError."""
+        are_complete = {judge_readiness("Job", job).state for job in jobs} == {"ready"}
+        if not self.step.rerun or not missing or not are_complete or self.times >= len(_RERUN_AFTER):
+            self._since = None
+            return
+        if self._since is None:
+            self._since = now
+        if now - self._since < _RERUN_AFTER[self.times]:
+            return
+        self._since = None
+        self.times += 1
+        step, lacking = self.step, ", ".join(f"{ref.kind} {ref.name}" for ref in missing)
+        for job in jobs:
+            text = f"Job {step.namespace}/{job.name} is complete, but has not created {lacking}."
+            self.ctx.warn(step, f"{text} bevel-tui is running the Job again ({self.times} of {len(_RERUN_AFTER)}).")
+            ref = ObjectRef("batch/v1", "Job", job.name, step.namespace)
+            await recreate_job(self.ctx.access(step).client, ref, "ready")

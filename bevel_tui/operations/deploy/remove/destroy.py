@@ -17,6 +17,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -27,20 +28,18 @@ from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.operations.deploy.dns.dns_cleanup import withdraw_records
-from bevel_tui.operations.deploy.install import aggregated_roles, terminating_crds
-from bevel_tui.operations.deploy.install.api_outage import (
-    check_response,
-    describe_error,
-    remedy_for,
-    retry_after_outage,
-)
+from bevel_tui.operations.deploy.install import aggregated_roles
+from bevel_tui.operations.deploy.install.api_outage import check_response, explain_api_error, retry_after_outage
+from bevel_tui.operations.deploy.install.terminating_objects import list_deleted_definitions, wait_for_definitions
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.step_tools import describe_operation
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
-from bevel_tui.plan.decide.removals import is_removable, records_id
-from bevel_tui.plan.decide.steps.staying_releases import (
+from bevel_tui.plan.decide.removals import (
     InstalledReleases,
     find_applying_program,
+    is_removable,
     list_installed_releases,
+    records_id,
 )
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.running.release_records import release_of
@@ -64,7 +63,7 @@ DEFINITION_GONE = 120.0
 CLAIM_GONE = 120.0
 
 
-async def found_releases(run: Run, steps: Sequence[Step]) -> InstalledReleases:
+async def read_installed_releases(run: Run, steps: Sequence[Step]) -> InstalledReleases:
     """Return `list_installed_releases` from a new observation. Raises BevelError."""
     return await run.evaluate(lambda running: list_installed_releases(running, steps))
 
@@ -91,32 +90,23 @@ async def delete_records(
             await client.delete(ObjectRef("v1", "Namespace", HOME))
 
 
+@dataclass
 class Removal:
     """Performs removals.
 
     `permit` says which steps are removed, and which of them lose their data. `kept` are objects that other steps need, by
-    cluster. `cancel` stops the removal (default: the stop requests of the run).
+    cluster. `cancel` stops the removal.
     """
 
-    def __init__(
-        self,
-        run: Run,
-        driver: HelmDriver,
-        found: InstalledReleases,
-        permit: Permit,
-        *,
-        kept: frozenset[tuple[str, ObjectRef]] = frozenset(),
-        cancel: Cancellation | None = None,
-    ) -> None:
-        self.run = run
-        self.driver = driver
-        self.found = found
-        self.permit = permit
-        self.kept = kept
-        self.cancel = cancel or run.cancel
-        #: (cluster, namespace) of releases that other programs apply
-        self._staying: set[tuple[str, str]] = set()
-        self._deleted_claims: set[tuple[str, ObjectRef]] = set()
+    run: Run
+    driver: HelmDriver
+    found: InstalledReleases
+    permit: Permit
+    cancel: Cancellation
+    kept: frozenset[tuple[str, ObjectRef]] = frozenset()
+    #: (cluster, namespace) of releases that other programs apply
+    _staying: set[tuple[str, str]] = field(default_factory=set)
+    _deleted_claims: set[tuple[str, ObjectRef]] = field(default_factory=set)
 
     async def carry_out(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
         """Remove the steps of `order`, each after its `needs`. The run must know these steps."""
@@ -159,7 +149,7 @@ class Removal:
         except ApiError as error:
             if error.status == 401:
                 self.run.progress.codes.add(Code.ACCESS_DENIED)
-            return Result.failed(describe_error(access.context, error), remedy_for(error, _RETRY))
+            return explain_api_error(access.context, error, _RETRY)
         except (Forbidden, NoAnswer) as error:
             return Result.failed(error.message, error.remedy, code=error.code)
 
@@ -178,7 +168,6 @@ class Removal:
             self._staying.add((step.cluster, str(step.namespace)))
             return staying
         purge = self.permit.allows("delete", step.id)
-        has_changed = False
         if records:
             await aggregated_roles.remove(access.client, step)
             failed = await self._uninstall_release(step, access, hooks=purge and self._needs_hooks(step, records))
@@ -186,8 +175,7 @@ class Removal:
             if failed is not None:
                 return failed
             await _delete_replaced_config_maps(step, access)
-            has_changed = True
-        has_changed |= await _delete_hooks(step, access)
+        has_changed = await _delete_hooks(step, access) or bool(records)
         if purge:
             has_changed |= await self._delete_data(step, access)
         return Result("ok" if has_changed else "unchanged")
@@ -208,20 +196,19 @@ class Removal:
             return True
         # an organization leaves: without Vault, its hooks only delete objects of a namespace that is deleted anyway
         place = (step.cluster, step.namespace)
-        return not any(
-            isinstance(each, NamespaceStep) and (each.cluster, each.namespace) == place
-            for each in self.run.proposal.removed
-        )
+        namespaces = (each for each in self.run.proposal.removed if isinstance(each, NamespaceStep))
+        return all((namespace.cluster, namespace.namespace) != place for namespace in namespaces)
 
     async def _uninstall_release(self, step: ReleaseStep, access: ConnectedCluster, *, hooks: bool) -> Result | None:
-        outcome = check_response(await _run_helm(self.driver, self._uninstall_operation(step, access, hooks)))
+        operation = replace(describe_operation("uninstall", step, access), hook_timeout=_HOOK_TIMEOUT, keep_hooks=hooks)
+        outcome = check_response(await _run_helm(self.driver, operation))
         if not outcome.ok and hooks and outcome.reason not in {"cancelled", "killed"}:
             text = (
                 f"The removal hooks for {step.namespace}/{step.release} failed ({outcome.error}). bevel-tui "
                 f"is removing the release without running its hooks."
             )
             self.run.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
-            outcome = check_response(await _run_helm(self.driver, self._uninstall_operation(step, access, False)))
+            outcome = check_response(await _run_helm(self.driver, replace(operation, keep_hooks=False)))
         if not outcome.ok:
             if outcome.reason in {"cancelled", "killed"} and self.cancel.stopping.is_set():
                 return Result("cancelled", "stopped while Helm was running")
@@ -243,17 +230,6 @@ class Removal:
         )
         return None
 
-    def _uninstall_operation(self, step: ReleaseStep, access: ConnectedCluster, hooks: bool) -> HelmOperation:
-        return HelmOperation(
-            verb="uninstall",
-            release=step.release,
-            namespace=str(step.namespace),
-            kubeconfig=access.kubeconfig,
-            context=access.context,
-            hook_timeout=_HOOK_TIMEOUT,
-            keep_hooks=hooks,
-        )
-
     async def _delete_data(self, step: ReleaseStep, access: ConnectedCluster) -> bool:
         """Delete the volumes of the release's StatefulSets and all objects that its pods created."""
         has_changed = False
@@ -267,10 +243,10 @@ class Removal:
 
     async def _delete_object(self, step: Step, access: ConnectedCluster) -> Result:
         ref = step_object(step)
-        if not self.permit.allows("delete", step.id):
+        if ref is None or not self.permit.allows("delete", step.id):
             return Result("unchanged")  # the remaining ledger data needs these keys
-        existing_object = await access.client.get(ref) if ref is not None else None
-        if ref is None or existing_object is None or not is_ours(existing_object, self.run.plan.network_name):
+        existing_object = await access.client.get(ref)
+        if existing_object is None or not is_ours(existing_object, self.run.plan.network_name):
             return Result("unchanged")
         await access.client.delete(ref, uid=existing_object["metadata"].get("uid"))
         return Result("ok")
@@ -313,15 +289,15 @@ class Removal:
         The API server first deletes all their objects. A deployment during that time would create objects that are then
         deleted.
         """
-        refs = await terminating_crds.definitions_being_deleted(access.client, step)
+        refs = await list_deleted_definitions(access.client, step)
         if not refs:
             return None
         self._report_wait(step, *refs)
-        if await self.cancel.unless_stopped(terminating_crds.wait_until_deleted(access.client, refs), DEFINITION_GONE):
+        if await self.cancel.unless_stopped(wait_for_definitions(access.client, refs), DEFINITION_GONE):
             return None
         if self.cancel.stopping.is_set():
             return Result("cancelled", "stopped while definitions were being deleted")
-        names = ", ".join(ref.name for ref in await terminating_crds.definitions_being_deleted(access.client, step))
+        names = ", ".join(ref.name for ref in await list_deleted_definitions(access.client, step))
         return Result.failed(
             f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
             "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",

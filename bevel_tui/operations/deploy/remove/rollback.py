@@ -14,7 +14,7 @@ from dataclasses import replace
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory, recorded_state
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records, found_releases
+from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records, read_installed_releases
 from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -44,9 +44,9 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
         run.emit(Notice(text="This run created nothing, so there is nothing to remove."))
     cancel = Cancellation()
     async with run_tasks(_forward_abort(run.cancel, cancel)):
-        installed_releases = await found_releases(run, order)
+        installed_releases = await read_installed_releases(run, order)
         permit = await _issue_permit(run, renamed)
-        await Removal(run, ctx.tools.driver, installed_releases, permit, cancel=cancel).carry_out(renamed, needs)
+        await Removal(run, ctx.tools.driver, installed_releases, permit, cancel).carry_out(renamed, needs)
     if all(run.progress.results[step.id].outcome in {"ok", "unchanged"} for step in renamed):
         kept = recorded_state.select_inventory(run.proposal.running.records.values())
         await gather_all(_restore_inventory(ctx, name, data, permit, kept) for name, data in before.items())
@@ -68,7 +68,7 @@ async def _issue_permit(run: Run, steps: tuple[Step, ...]) -> Permit:
         lambda now: removals.list_for_rollback(replace(run.proposal, running=now), steps, inherited, founded)
     )
     for text in loss_gate.describe_kept(loss_gate.judge(changes)):
-        run.emit(Notice(level="warning", text=text))
+        run.warn(text)
     return loss_gate.issue_permit(changes)
 
 

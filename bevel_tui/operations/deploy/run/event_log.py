@@ -10,7 +10,7 @@ import asyncio
 import json
 import os
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import IO
 
 from bevel_tui import locations
@@ -86,10 +86,9 @@ _WORDS = frozenset(
 class Emitter:
     """Sends events. `queue` delivers them in order with their numbers, and None after `close`."""
 
-    def __init__(self, run: str, *, journal: bool = True, clock: Callable[[], float] = time.time) -> None:
+    def __init__(self, run: str, *, journal: bool = True) -> None:
         self.run = run
         self.queue: asyncio.Queue[AnyEvent | None] = asyncio.Queue()
-        self._clock = clock
         self._seq = 0
         self._secrets: tuple[str, ...] = ()
         self._has_journal = journal
@@ -107,7 +106,7 @@ class Emitter:
     def __call__(self, event: AnyEvent) -> None:
         if self._has_journal and self._journal is None:  # a preset without a plan sends no event, and leaves no journal
             self._journal = Journal(self.run)
-        numbered = event.model_copy(update={"run": self.run, "seq": self._seq, "time": self._clock()})
+        numbered = event.model_copy(update={"run": self.run, "seq": self._seq, "time": time.time()})
         self._seq += 1
         line = numbered.model_dump_json()
         if any(json.dumps(secret, ensure_ascii=False)[1:-1] in line for secret in self._secrets):

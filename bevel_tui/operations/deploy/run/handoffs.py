@@ -6,7 +6,7 @@ when its own certificates have arrived. A round contains all material that depen
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.network.model import Network
@@ -67,24 +67,15 @@ class Handoffs:
     notices: Rounds = field(default_factory=lambda: Rounds({}))
     #: steps of other operators that own steps need directly, each with those own steps
     awaited_steps: Mapping[str, tuple[Step, ...]] = field(default_factory=dict)
-    _by_release: Mapping[str, tuple[HandoffStep, ...]] = field(default_factory=dict)
+    #: the keys of those `files` whose changes cause an upgrade of their release
+    _followed: Container[tuple[str | None, str | None]] = ()
 
     @classmethod
     def of(cls, network: Network, plan: Plan) -> Handoffs:
         """Return the handoffs of a plan, of which none has happened."""
-        by_release: dict[str, tuple[HandoffStep, ...]] = {}
-        for step in plan.steps:
-            if isinstance(step, HandoffStep) and step.target_step is not None:
-                by_release[step.target_step] = (*by_release.get(step.target_step, ()), step)
-        return cls(
-            notices=Rounds.of(network, plan.steps),
-            awaited_steps=awaited_steps(plan.steps),
-            _by_release=by_release,
-        )
-
-    def into(self, release: str) -> tuple[HandoffStep, ...]:
-        """Return the handoffs that provide chart files of a release."""
-        return self._by_release.get(release, ())
+        handoffs = (step for step in plan.steps if isinstance(step, HandoffStep))
+        followed = {(step.target_step, step.target_file) for step in handoffs if step.policy == "follow"}
+        return cls({}, Rounds.of(network, plan.steps), awaited_steps(plan.steps), followed)
 
     def files_of(self, release: str) -> dict[str, bytes]:
         """Return the chart files of a release that this run has handed over, by path in the chart."""
@@ -92,5 +83,4 @@ class Handoffs:
 
     def followed_files(self, release: str) -> dict[str, bytes]:
         """Return those of `files_of` whose changes cause an upgrade of the release."""
-        followed_paths = {handoff.target_file for handoff in self.into(release) if handoff.policy == "follow"}
-        return {path: content for path, content in self.files_of(release).items() if path in followed_paths}
+        return {path: content for path, content in self.files_of(release).items() if (release, path) in self._followed}

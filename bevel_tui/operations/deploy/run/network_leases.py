@@ -6,14 +6,12 @@ import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Iterable
 
-from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state.lease import RELEASE, Lease
 from bevel_tui.clusters.stop_pause_retry import GRACE
+from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.records.errors import Code
-from bevel_tui.records.events import Notice
 from bevel_tui.tasks import gather_all
 
 
@@ -27,15 +25,12 @@ async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str
 
     def lost(why: str) -> None:
         run.progress.codes.add(Code.LEASE_HELD)
-        run.emit(Notice(level="warning", text=f"{why} This run stops."))
+        run.warn(f"{why} This run stops.")
         run.cancel.request()
-
-    def tell(text: str) -> None:
-        run.emit(Notice(level="warning", text=text))
 
     cluster_names = sorted(set(names))
     leases = [
-        Lease(run.clusters[name].client, name, run.plan.network_name, run.id, lost=lost, tell=tell)
+        Lease(run.clusters[name].client, name, run.plan.network_name, run.id, lost=lost, tell=run.warn)
         for name in cluster_names
     ]
     # All runs take the Leases in the same order, starting with the first one. Otherwise two simultaneous runs could
@@ -49,9 +44,8 @@ async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str
 
     async def take(lease: Lease, access: ConnectedCluster) -> None:
         try:
-            former_holder = await run.cancel.unless_stopped(lease.acquire(None if lease is leases[0] else turn))
-        except ApiError as error:
-            raise cluster_error(access.client, error) from None
+            with explain_api_errors(access.client):
+                former_holder = await run.cancel.unless_stopped(lease.acquire(None if lease is leases[0] else turn))
         finally:
             if lease is leases[0]:
                 first.set()
@@ -59,8 +53,7 @@ async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str
             raise asyncio.CancelledError  # nothing has been changed yet
         if former_holder:
             taken_over.append(access.name)
-            text = f"Took over the Lease from {former_holder}, whose run has ended."
-            run.emit(Notice(level="warning", cluster=access.name, text=text))
+            run.warn(f"Took over the Lease from {former_holder}, whose run has ended.", cluster=access.name)
 
     try:
         await gather_all(take(lease, run.clusters[name]) for lease, name in zip(leases, cluster_names, strict=True))
@@ -70,4 +63,4 @@ async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str
         run.leases.clear()
         # after the second stop request, do not wait for a cluster that does not respond
         within = GRACE if run.cancel.aborting.is_set() else RELEASE
-        await asyncio.gather(*(lease.release(within) for lease in leases))
+        await gather_all(lease.release(within) for lease in leases)

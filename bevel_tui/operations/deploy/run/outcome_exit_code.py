@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import replace
-from types import MappingProxyType
 
+from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
-from bevel_tui.records.errors import EXIT, Code, ExitCode
+from bevel_tui.records.errors import EXIT, ExitCode
 from bevel_tui.records.events import EndpointSummary, PlannedStep, RunOutcome
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
 
@@ -16,23 +15,16 @@ from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
 _FOR_APPLICATIONS = ("peer", "member", "node", "validator", "steward", "notary", "orderer")
 
 
-def judge_run(
-    steps: Mapping[str, Step],
-    results: Mapping[str, Result],
-    *,
-    interrupted: bool = False,
-    expired: bool = False,
-    codes: Iterable[str] = (),
-) -> tuple[RunOutcome, ExitCode]:
+def judge_run(progress: Progress, *, interrupted: bool, expired: bool) -> tuple[RunOutcome, ExitCode]:
     """Return the outcome and the exit code of a run. A stop after the last step has no effect on them."""
-    bad = {step: result.outcome for step, result in results.items() if not _is_fine(result)}
-    if not bad:
+    bad = {step: result.outcome for step, result in progress.results.items() if not _is_fine(result)}
+    if not bad and not progress.rolled_back:
         return "ok", ExitCode.OK
-    if interrupted:
+    if interrupted or not bad:  # the stop came after the last step, and the rollback has removed everything
         return "interrupted", ExitCode.INTERRUPTED
-    failed = [steps[step] for step, outcome in bad.items() if outcome == "failed"]
+    failed = [progress.steps[step] for step, outcome in bad.items() if outcome == "failed"]
     if not all(isinstance(step, CheckStep) for step in failed):
-        return "failed", _choose_exit_code(codes)
+        return "failed", next((EXIT[code] for code in progress.codes), ExitCode.FAILED)
     if expired or "timed-out" in bad.values():
         return "timed-out", ExitCode.TIMEOUT
     if failed:
@@ -44,25 +36,12 @@ def _is_fine(result: Result) -> bool:
     return result.outcome in DONE or (result.outcome == "skipped" and result.is_foreign)
 
 
-def _choose_exit_code(codes: Iterable[str]) -> ExitCode:
-    return next((EXIT[Code(code)] for code in codes if code in set(Code)), ExitCode.FAILED)
-
-
-def count_outcomes(results: Mapping[str, Result]) -> dict[str, int]:
-    """Return the number of steps by outcome."""
-    return dict(sorted(Counter(result.outcome for result in results.values()).items()))
-
-
-def critical_path(
-    needs: Mapping[str, tuple[str, ...]],
-    results: Mapping[str, Result],
-    parts: Mapping[str, Mapping[str, Hashable]] = MappingProxyType({}),
-) -> float:
+def measure_critical_path(progress: Progress) -> float:
     """Return the seconds of the longest path through the graph, from the recorded durations of the steps.
 
-    `needs` are by step, in an order in which needs come first. If a step only waited for a part of another step
-    (`parts`), the time until that part counts.
+    If a step only waited for a part of another step, the time until that part counts.
     """
+    results, parts = progress.results, progress.partial_needs
     longest: dict[str, float] = {}
 
     def until(need: str, part: Hashable | None) -> float:
@@ -71,7 +50,7 @@ def critical_path(
             return longest.get(need, 0.0)
         return longest.get(need, 0.0) - (result.finished - result.parts[part])
 
-    for step, step_needs in needs.items():
+    for step, step_needs in progress.needs.items():
         longest_need = max((until(need, parts.get(step, {}).get(need)) for need in step_needs), default=0.0)
         longest[step] = longest_need + duration_of(results.get(step))
     return max(longest.values(), default=0.0)
@@ -84,13 +63,12 @@ def duration_of(result: Result | None) -> float:
     return result.finished - result.started
 
 
-def find_worst_step(steps: Mapping[str, Step], results: Mapping[str, Result]) -> tuple[str, Result] | None:
+def find_worst_step(progress: Progress) -> str | None:
     """Return the step for the error message: the first that failed, else the first that timed out."""
     for outcome in ("failed", "timed-out"):
-        for step in steps:
-            result = results.get(step)
-            if result is not None and result.outcome == outcome:
-                return step, result
+        for step in progress.steps:
+            if step in progress.results and progress.results[step].outcome == outcome:
+                return step
     return None
 
 

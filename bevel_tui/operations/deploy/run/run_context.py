@@ -12,7 +12,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import Readers, begin_observation
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.network.model import Network
@@ -24,9 +24,8 @@ from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.step_queries import find_producer, list_private_keys
 from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step, StepNeed
+from bevel_tui.records.steps import ObjectRef, Step, StepNeed
 
 T = TypeVar("T")
 
@@ -43,7 +42,7 @@ class Schedule:
     after: dict[str, tuple[str, ...]] = field(default_factory=dict)
     #: permits the stops of nodes; None if no running node changes
     stops: NodeStops | None = None
-    #: `reset_raft_leader` restarts the other nodes once, for all steps that wait for it
+    #: `wait_for_ledger` restarts the other nodes once, for all steps that wait for it
     leader_reset: asyncio.Lock = field(default_factory=asyncio.Lock)
     is_leader_reset: bool = False
 
@@ -81,10 +80,10 @@ class RunContext:
     #: the clusters in which no pod can run that query
     unqueried_clusters: set[str] = field(default_factory=set)
 
-    async def evaluate(self, rule: Callable[[Proposal], T]) -> T:
+    async def evaluate(self, rule: Callable[[Proposal], T], readers: Readers | None = None) -> T:
         """Return the result of a pure rule, for the proposal with what the clusters show now. Raises BevelError."""
-        fresh = begin_observation(self.network, self.clusters)
-        return await apply_rule(rule, replace(self.proposal, running=fresh), self.clusters)
+        now = replace(self.proposal, running=begin_observation(self.network, self.clusters), decisions=self.decisions)
+        return await apply_rule(rule, now, self.clusters, readers)
 
     def access(self, step: Step) -> ConnectedCluster:
         """Return the cluster in which a step acts."""
@@ -107,14 +106,6 @@ class RunContext:
         self.progress.changed.add(step.id)
         if step.id in self.decisions and self.decisions[step.id].action == "create":
             self.progress.created.add(step.id)
-
-    def producer(self, source: ObjectRef, cluster: str) -> ReleaseStep | None:
-        """Return the release that creates an object according to the plan."""
-        return find_producer(self.plan.steps, source, cluster)
-
-    def private_keys(self, source: ObjectRef, cluster: str) -> tuple[str, ...]:
-        """Return the data keys of an object that the plan declares private."""
-        return list_private_keys(self.plan.steps, source, cluster)
 
     def pending(self, cluster: str) -> frozenset[ObjectRef]:
         """Return the objects that unfinished steps will still create in a cluster."""

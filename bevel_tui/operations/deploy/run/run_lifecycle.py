@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import secrets as random
+from collections import Counter
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import UTC, datetime
 from functools import cached_property
@@ -22,17 +23,16 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.outcome_exit_code import (
-    count_outcomes,
-    critical_path,
     duration_of,
     find_worst_step,
     judge_run,
     list_endpoints,
+    measure_critical_path,
     to_planned_step,
 )
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
-from bevel_tui.operations.deploy.run.task_scheduler import Result, Task
+from bevel_tui.operations.deploy.run.task_scheduler import ControlCallbacks, Result, Task
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running
@@ -57,8 +57,8 @@ from bevel_tui.records.steps import CheckStep, Step
 from bevel_tui.tasks import stop_tasks
 
 
-class RunCallbacks:
-    """The executor's `Attendance` for a run. The run's timeout does not count while the run is paused or held."""
+class RunCallbacks(ControlCallbacks):
+    """Reports the user's orders as events. The run's timeout does not count while the run is paused or held."""
 
     def __init__(self, run: Run, budget: TimeBudget) -> None:
         self._run = run
@@ -180,6 +180,10 @@ class Run:
         """Return the result of a pure rule for what the clusters show now. Raises BevelError."""
         return await evaluate(rule, begin_observation(self.network, self.clusters), self.clusters)
 
+    def warn(self, text: str, *, cluster: str | None = None) -> None:
+        """Send a warning."""
+        self.emit(Notice(level="warning", cluster=cluster, text=text))
+
     def emit_notices(self, notices: Iterable[Notice]) -> None:
         """Send those of the notices that are new. A run can decide more than once."""
         for notice in notices:
@@ -225,7 +229,7 @@ class Run:
         )
         for access in self.clusters.values():
             if access.unverified:
-                self.emit(Notice(level="warning", cluster=access.name, text=_UNVERIFIED))
+                self.warn(_UNVERIFIED, cluster=access.name)
         self.emit_notices(self.proposal.notices)
 
     async def open(self, names: Iterable[str]) -> None:
@@ -291,30 +295,23 @@ class Run:
         return _Ending("timed-out", ExitCode.TIMEOUT, message, code=str(Code.TIMEOUT))
 
     def _judge_steps(self, *, interrupted: bool) -> _Ending:
-        progress = self.progress
-        outcome, exit_code = judge_run(
-            progress.steps, progress.results, interrupted=interrupted, expired=self.cancel.expired, codes=progress.codes
-        )
-        if progress.rolled_back and outcome == "ok":
-            # the stop came after the last step, and the rollback has removed everything
-            outcome, exit_code = "interrupted", ExitCode.INTERRUPTED
-        if outcome != "ok" and (worst := find_worst_step(progress.steps, progress.results)):
-            step_id, result = worst
+        outcome, exit_code = judge_run(self.progress, interrupted=interrupted, expired=self.cancel.expired)
+        if outcome != "ok" and (step_id := find_worst_step(self.progress)):
+            result = self.progress.results[step_id]
             remedy = result.problem.remedy if result.problem else None
             return _Ending(outcome, exit_code, f"{step_id}: {result.reason}", remedy or None)
         return _Ending(outcome, exit_code, "Interrupted." if outcome == "interrupted" else None)
 
     def _report_end(self, seconds: float, ending: _Ending) -> None:
+        serving_steps = () if self.command.name == "destroy" else self.plan.steps
         self.emit(
             RunFinished(
                 outcome=ending.outcome,
                 exit_code=int(ending.exit_code),
                 duration=seconds,
-                critical_path=critical_path(self.progress.needs, self.progress.results, self.progress.partial_needs),
-                steps=count_outcomes(self.progress.results),
-                endpoints=list_endpoints(self.plan.steps, self.progress.hosts, find_roles(self.network))
-                if self.command.name != "destroy"
-                else (),
+                critical_path=measure_critical_path(self.progress),
+                steps=dict(sorted(Counter(result.outcome for result in self.progress.results.values()).items())),
+                endpoints=list_endpoints(serving_steps, self.progress.hosts, find_roles(self.network)),
                 error=ending.message,
                 remedy=ending.remedy,
                 code=ending.code,
@@ -326,7 +323,7 @@ class Run:
         cancel = self.cancel
         await cancel.stopping.wait()
         if cancel.expired:
-            self.emit(Notice(level="warning", text="The run has reached its time limit."))
+            self.warn("The run has reached its time limit.")
             return
         self.emit(Interrupted(stage=1))
         await cancel.aborting.wait()

@@ -7,7 +7,10 @@ from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Mapping
 
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
-from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, SecretStep, Step
+from bevel_tui.plan.removal_order import cluster_of, step_object
+from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.records.errors import Code
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
 class Progress:
@@ -26,7 +29,7 @@ class Progress:
     - `rolled_back`: whether the objects that this run created were removed again
     """
 
-    def __init__(self, steps: Iterable[Step] = ()) -> None:
+    def __init__(self) -> None:
         self.steps: dict[str, Step] = {}
         self.needs: dict[str, tuple[str, ...]] = {}
         self.partial_needs: Mapping[str, Mapping[str, Hashable]] = {}
@@ -37,11 +40,10 @@ class Progress:
         self.changed: set[str] = set()
         self.created: set[str] = set()
         self.inherited: set[str] = set()
-        self.codes: set[str] = set()
+        self.codes: set[Code] = set()
         self.rolled_back = False
         self._new_result = asyncio.Event()
         self._pending: dict[str, tuple[frozenset[str], frozenset[ObjectRef]]] = {}
-        self.replace_steps(steps)
 
     def replace_steps(self, steps: Iterable[Step]) -> None:
         """Use the steps of another plan, before any step has run."""
@@ -90,16 +92,11 @@ class Progress:
             return cached_refs
         refs: set[ObjectRef] = set()
         for step in plan_steps:
-            if step.id in self.results:
-                continue
-            if isinstance(step, HandoffStep) and step.target_object is not None and step.target_cluster == cluster:
-                refs.add(step.target_object)
-            if step.cluster != cluster:
+            if step.id in self.results or cluster_of(step) != cluster:
                 continue
             if isinstance(step, ReleaseStep):
-                refs.update(product.ref for product in step.produces)
-                refs.update(item.ref for item in step.expects)
-            elif isinstance(step, SecretStep | KeysStep):
-                refs.add(ObjectRef("v1", "Secret", step.name, step.namespace))
+                refs.update(list_rendered(step), (product.ref for product in step.produces))
+            elif (ref := step_object(step)) is not None:
+                refs.add(ref)
         self._pending[cluster] = (frozenset(self.results), frozenset(refs))
         return self._pending[cluster][1]

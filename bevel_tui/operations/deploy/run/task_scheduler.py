@@ -12,11 +12,12 @@ import heapq
 from collections.abc import Awaitable, Callable, Collection, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Literal, Protocol
+from typing import Literal
 
 from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation, RunControl
 from bevel_tui.records.problem import Problem
+from bevel_tui.tasks import run_tasks
 
 Outcome = Literal["ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
 #: outcomes after which dependants may start
@@ -114,8 +115,8 @@ Performer = Callable[[Task, TaskHold], Awaitable[Result]]
 Observer = Callable[[Task, Result | None], None]
 
 
-class ControlCallbacks(Protocol):
-    """Callbacks for the effects of a `RunControl`'s orders."""
+class ControlCallbacks:
+    """Callbacks for the effects of a `RunControl`'s orders. These do nothing."""
 
     def paused(self, paused: bool) -> None:
         """No new tasks start (`paused`), or they start again."""
@@ -136,7 +137,6 @@ async def execute(
     *,
     capacity: Mapping[str, int] | None = None,
     cancel: Cancellation | None = None,
-    timeout: float | None = None,  # noqa: ASYNC109 - the budget of the whole graph
     observe: Observer = lambda task, result: None,
     control: RunControl | None = None,
     attend: ControlCallbacks | None = None,
@@ -146,74 +146,58 @@ async def execute(
     With a `control`, the run does not end while failed tasks can be tried again.
 
     In `tasks` needs must precede the tasks that need them (ValueError otherwise). This order also sets the priority
-    for slots. `capacity` limits slots by name. Slots without an entry have capacity 1. `timeout` is the limit for the
-    whole run in seconds.
+    for slots. `capacity` limits slots by name. Slots without an entry have capacity 1.
     """
-    run = _Scheduler(tuple(tasks), perform, dict(capacity or {}), cancel or Cancellation(), observe, control, attend)
-    return await run.run(timeout)
+    free, cancel = dict(capacity or {}), cancel or Cancellation()
+    return await _Scheduler(tuple(tasks), perform, free, cancel, observe, control, attend or ControlCallbacks()).run()
 
 
+@dataclass
 class _Scheduler:
-    def __init__(
-        self,
-        tasks: tuple[Task, ...],
-        perform: Performer,
-        capacity: dict[str, int],
-        cancel: Cancellation,
-        observe: Observer,
-        control: RunControl | None = None,
-        attend: ControlCallbacks | None = None,
-    ) -> None:
-        self.tasks = tasks
-        self.control = control
-        self.attend = attend
+    tasks: tuple[Task, ...]
+    perform: Performer
+    #: the capacity that each slot has left
+    free: dict[str, int]
+    cancel: Cancellation
+    observe: Observer
+    control: RunControl | None
+    attend: ControlCallbacks
+
+    def __post_init__(self) -> None:
+        tasks = self.tasks
         self.deadlines: dict[str, tuple[asyncio.Timeout, float]] = {}
         self.given_up = False  # the user will not retry failed tasks
         self.order = {task.id: index for index, task in enumerate(tasks)}
-        self.perform = perform
-        self.free = capacity
-        self.cancel = cancel
-        self.observe = observe
         self.results: dict[str, Result] = {}
         self.dependants: dict[str, list[Task]] = {task.id: [] for task in tasks}
         #: tasks that each task still waits for; empty if it is ready, running or done
         self.missing: dict[str, set[str]] = {}
         for task in tasks:
-            for need in (*task.needs, *task.after):
+            for need in dict.fromkeys((*task.needs, *task.after)):
                 if self.order.get(need, len(tasks)) >= self.order[task.id]:
                     raise ValueError(f"{task.id} needs {need}, which does not come before it")
                 self.dependants[need].append(task)
             self.missing[task.id] = {*task.needs, *task.after}
-        for waiting in self.dependants.values():
-            waiting[:] = list(dict.fromkeys(waiting))
         self.reached: set[tuple[str, Hashable]] = set()
         self.ready: list[int] = []  # heap of task indexes, waiting for slots only
         self.running: dict[asyncio.Task[Result], tuple[Task, TaskHold]] = {}
         self.wake = asyncio.Event()  # set when slots are returned
 
-    async def run(self, timeout: float | None) -> dict[str, Result]:  # noqa: ASYNC109
+    async def run(self) -> dict[str, Result]:
         for task in self.tasks:
             if not self.missing[task.id]:
                 heapq.heappush(self.ready, self.order[task.id])
-        expiry = asyncio.get_running_loop().call_later(timeout, self.cancel.expire) if timeout is not None else None
-        signals = {
-            asyncio.create_task(self.cancel.stopping.wait()),
-            asyncio.create_task(self.cancel.aborting.wait()),
-        }
-        try:
-            await self._run_loop(signals)
-        finally:
-            if expiry is not None:
-                expiry.cancel()
-            for signal in signals:
-                signal.cancel()
-            await self._cancel_running(grace=0.0 if not self.running else GRACE)
-        for task in self.tasks:
-            if task.id not in self.results:
-                self._finish_task(task, self._unstarted_result())
+        async with run_tasks(self.cancel.stopping.wait(), self.cancel.aborting.wait()) as signals:
+            try:
+                await self._run_loop(signals)
+            finally:
+                await self._cancel_running()
+            for task in self.tasks:
+                if task.id not in self.results:
+                    self._finish_task(task, self._unstarted_result())
         return {task.id: self.results[task.id] for task in self.tasks}
 
-    async def _run_loop(self, signals: set[asyncio.Task[Literal[True]]]) -> None:
+    async def _run_loop(self, signals: Collection[asyncio.Future[Literal[True]]]) -> None:
         while True:
             self.wake.clear()
             self._carry_out_orders()
@@ -224,10 +208,10 @@ class _Scheduler:
             if is_idle and not is_held:
                 return
             if is_held:
-                self._report_held(self._failed_tasks())
+                self.attend.held(self._failed_tasks())
             ended = await self._wait_for_change(signals)
             if is_held:
-                self._report_held(())
+                self.attend.held(())
             self._finish_ended_tasks(ended)
             if self.cancel.aborting.is_set():
                 return
@@ -237,13 +221,14 @@ class _Scheduler:
         is_paused = self.control is not None and self.control.paused
         return is_paused and bool(self.ready) and not self.cancel.stopping.is_set()
 
-    async def _wait_for_change(self, signals: set[asyncio.Task[Literal[True]]]) -> Collection[object]:
+    async def _wait_for_change(self, signals: Collection[asyncio.Future[Literal[True]]]) -> Collection[object]:
         """Wait for the end of a task, a free slot, an order or a stop request. Return the futures that have ended."""
         wakes = {asyncio.create_task(self.wake.wait())}
         if self.control is not None:
             wakes.add(asyncio.create_task(self.control.ordered.wait()))
         pending = {signal for signal in signals if not signal.done()}
-        ended, _ = await asyncio.wait({*self.running, *pending, *wakes}, return_when=asyncio.FIRST_COMPLETED)
+        futures: set[asyncio.Future[Result] | asyncio.Future[Literal[True]]] = {*self.running, *pending, *wakes}
+        ended, _ = await asyncio.wait(futures, return_when=asyncio.FIRST_COMPLETED)
         for wake in wakes:  # without a wait, during which further tasks could end
             wake.cancel()
         return ended
@@ -267,7 +252,7 @@ class _Scheduler:
                 self._extend_timeout(order.step, order.seconds)
             elif order.what == "finish":
                 self.given_up = True
-            elif self.attend is not None:
+            else:
                 self.attend.paused(order.what == "pause")
 
     def _failed_tasks(self) -> tuple[str, ...]:
@@ -280,10 +265,6 @@ class _Scheduler:
             return False
         return bool(self._failed_tasks())
 
-    def _report_held(self, failed: tuple[str, ...]) -> None:
-        if self.attend is not None:
-            self.attend.held(failed)
-
     def _retry_task(self, name: str | None) -> None:
         if name not in self._failed_tasks() or self.cancel.stopping.is_set():
             return
@@ -293,8 +274,7 @@ class _Scheduler:
             if self.missing[dependant.id] and not self._is_part_done(name, dependant):
                 self.missing[dependant.id].add(name)
         for task in (self.tasks[self.order[name]], *self._unskip_tasks()):
-            if self.attend is not None:
-                self.attend.requeued(task)
+            self.attend.requeued(task)
             if task.id == name or not self.missing[task.id]:  # the others start when their last need ends
                 heapq.heappush(self.ready, self.order[task.id])
 
@@ -318,7 +298,6 @@ class _Scheduler:
         return result.outcome in (RAN if need not in task.needs else DONE)
 
     def _is_part_done(self, need: str, task: Task) -> bool:
-        """Whether the part of the need that the task waits for is done."""
         return need in task.parts and (need, task.parts[need]) in self.reached
 
     def _mark_part_done(self, name: str, part: Hashable) -> None:
@@ -335,8 +314,7 @@ class _Scheduler:
 
     def _extend_timeout(self, name: str | None, seconds: float) -> None:
         if name is None:
-            if self.attend is not None:
-                self.attend.extended(None, seconds, None)
+            self.attend.extended(None, seconds, None)
             return
         deadline, budget = self.deadlines.get(name, (None, 0.0))
         when = deadline.when() if deadline is not None else None
@@ -344,8 +322,7 @@ class _Scheduler:
             return
         deadline.reschedule(when + seconds)
         self.deadlines[name] = (deadline, budget + seconds)
-        if self.attend is not None:
-            self.attend.extended(self.tasks[self.order[name]], seconds, budget + seconds)
+        self.attend.extended(self.tasks[self.order[name]], seconds, budget + seconds)
 
     # ------------------------------------------------------------ running
 
@@ -435,13 +412,13 @@ class _Scheduler:
             return Result("timed-out", problem=Problem("the run reached its time limit"))
         return Result("cancelled", "stopped")
 
-    async def _cancel_running(self, grace: float) -> None:
-        """Cancel the running tasks, and wait at most `grace` seconds for them."""
+    async def _cancel_running(self) -> None:
+        """Cancel the running tasks, and wait at most `GRACE` seconds for them."""
         if not self.running:
             return
         for future in self.running:
             future.cancel()
-        await asyncio.wait(self.running, timeout=grace)
+        await asyncio.wait(self.running, timeout=GRACE)
         for future, (task, hold) in list(self.running.items()):
             hold.release()
             cancelled = not future.done() or future.cancelled()

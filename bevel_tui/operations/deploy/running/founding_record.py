@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
@@ -24,12 +25,13 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import list_home_clusters
 from bevel_tui.plan.running import fingerprints, stored_records
 from bevel_tui.plan.running.past import has_created_genesis, list_genesis_names, settle_past
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.running.running import Running, apply_to_each, pair_each, select_each
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
 
@@ -111,9 +113,7 @@ async def _store_recovered(run: Run, past: Past, keys: Mapping[str, fingerprints
     """Only the nodes know these facts, so they are stored as those of a stopped network. Raises BevelError and ApiError."""
     from bevel_tui.network.save import dump_record
 
-    state = await evaluate(
-        lambda running: _add_created(run.proposal, past, running), run.proposal.running, run.clusters
-    )
+    state = await evaluate(partial(_add_created, run.proposal, past), run.proposal.running, run.clusters)
     document = make_founding_document(run.proposal, FoundingRecord(state, keys))
     last_inventory = {stored_records.NETWORK_KEY: dump_record(past.applied)}
     for name in run.leases:
@@ -127,8 +127,8 @@ def _add_created(proposal: Proposal, state: Past, running: Running) -> Past:
     unknown = [organization for organization in proposal.own_organizations if organization.name not in created]
     if unknown and has_created_genesis(state.founding, running):
         now = replace(proposal, running=running)
-        presence = apply_to_each(lambda each: has_keys(now.namespace_of(each), each.name, proposal.plan.steps), unknown)
-        created |= {each.name for each, is_present in zip(unknown, presence, strict=True) if is_present}
+        present = select_each(lambda org: has_keys(now.namespace_of(org), org.name, proposal.plan.steps), unknown)
+        created |= {organization.name for organization in present}
     return replace(state, created=created)
 
 
@@ -137,9 +137,7 @@ def _take_fingerprints(proposal: Proposal, state: Past, running: Running) -> dic
     created, now = state.created, replace(proposal, running=running)
     own = [organization for organization in proposal.own_organizations if organization.name in created]
     known = stored_records.recall_fingerprints(proposal.running.records)
-    known.update(
-        zip((each.name for each in own), apply_to_each(lambda each: _take_fingerprint(now, each), own), strict=True)
-    )
+    known |= {organization.name: keys for organization, keys in pair_each(partial(_take_fingerprint, now), own)}
     return {name: keys for name, keys in known.items() if keys and name in created}
 
 
@@ -180,7 +178,8 @@ def _list_marked_objects(
 ) -> Iterator[tuple[KubeObject, fingerprints.Fingerprint]]:
     """An organization's keys and claims get a mark, and its namespace if bevel-tui created it."""
     network, namespace = proposal.network, proposal.namespace_of(organization)
-    own_refs = _list_own_objects(proposal, organization)
+    steps = select_releases(proposal.plan.steps, organization.name)
+    own_refs = {ref for step in steps for ref in (*proposal.running.claims_of(step), *list_rendered(step))}
     yield from ((claim, fingerprint) for claim in map(KubeObject, namespace.claims) if claim.ref in own_refs)
     places = [(member.cluster, namespace_of(network, member)) for member in network.organizations]
     is_alone = places.count((namespace.cluster, namespace.name)) == 1
@@ -189,14 +188,6 @@ def _list_marked_objects(
     for secret in map(KubeObject, namespace.secrets):
         prefix = f"Secret/{secret.name}/"
         yield secret, {entry: digest for entry, digest in fingerprint.items() if entry.startswith(prefix)}
-
-
-def _list_own_objects(proposal: Proposal, organization: Organization) -> set[ObjectRef]:
-    refs: set[ObjectRef] = set()
-    for step in proposal.plan.steps:
-        if isinstance(step, ReleaseStep) and step.organization == organization.name:
-            refs.update(proposal.running.claims_of(step), (item.ref for item in step.expects))
-    return refs
 
 
 async def _write_marks(access: ConnectedCluster, marks: Mapping[ObjectRef, str]) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -16,9 +16,9 @@ from bevel_tui.records.steps import Step
 from bevel_tui.tasks import gather_all
 
 
-async def mark_before_changes(run: Run, steps: Iterable[Step]) -> None:
+async def mark_before_changes(run: Run, steps: Sequence[Step]) -> None:
     """Store that the images of `steps` may open their volumes from now on. Raises BevelError."""
-    volumes = await _read_volumes(run, steps)
+    volumes = await run.evaluate(lambda now: list_volumes(now, steps))
     former_steps = {step.id: step for step in run.proposal.former_steps}
 
     async def store(volume: NodeVolume) -> None:
@@ -34,7 +34,7 @@ async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bo
     unique_steps = {step.id: step for step in steps}.values()
     await gather_all(
         _store_mark(run, volume, volume.mark if is_stopping else volume.mark.expect(list_pod_images(volume)))
-        for volume in await _read_volumes(run, unique_steps)
+        for volume in await run.evaluate(lambda now: list_volumes(now, unique_steps))
         if volume.mark is not None
     )
 
@@ -50,8 +50,3 @@ async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark) -> None:
     with contextlib.suppress(ApiError):
         patch = {"metadata": {"annotations": wanted}}
         await run.clusters[volume.step.cluster].client.patch(claim.ref, patch)
-
-
-async def _read_volumes(run: Run, steps: Iterable[Step]) -> list[NodeVolume]:
-    asked = tuple(steps)
-    return await run.evaluate(lambda now: list_volumes(now, asked))

@@ -11,12 +11,12 @@ from bevel_tui.plan.decide.steps.admission import judge_obstacles
 from bevel_tui.plan.decide.steps.external_dns_credentials import judge_credentials
 from bevel_tui.plan.decide.steps.foreign_releases import judge_replacements
 from bevel_tui.plan.decide.steps.lost_objects import list_repairs
+from bevel_tui.plan.decide.steps.object_actions import list_terminating
 from bevel_tui.plan.decide.steps.permissions import judge_permissions
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
 from bevel_tui.plan.decide.steps.step_actions import add_decisions
 from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
-from bevel_tui.plan.decide.steps.terminating_namespaces import list_terminating
 from bevel_tui.plan.running.running import NotObserved
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit

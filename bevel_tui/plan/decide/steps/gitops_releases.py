@@ -84,7 +84,6 @@ def staying_releases(found: Iterable[tuple[ReleaseStep, ApplyingProgram]], *, pu
 
 
 def _removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingProgram]], purge: bool) -> str:
-    """Return the steps that remove the releases of a program."""
     sources = sorted({applied.source for _, applied in releases} - {""})
     if program == FLUX:
         removal = f"their HelmReleases from the Git repository: {', '.join(sources)}"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import contextlib
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -14,7 +13,7 @@ from bevel_tui.plan.running.running import Running, pair_each, select_each
 from bevel_tui.plan.running.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
+from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 
@@ -25,13 +24,6 @@ class DerivedObject:
     ref: ObjectRef
     data: Mapping[str, str]
     source: str
-
-    def manifest(self) -> MutableObject:
-        """The object to create."""
-        is_secret = self.ref.kind == "Secret"
-        data = {key: base64.b64encode(text.encode()).decode() if is_secret else text for key, text in self.data.items()}
-        metadata = {"name": self.ref.name, "namespace": self.ref.namespace}
-        return {"apiVersion": "v1", "kind": self.ref.kind, "metadata": metadata, "data": data}
 
 
 def find_derived_objects(running: Running, platform_name: str, step: ReleaseStep) -> list[DerivedObject]:

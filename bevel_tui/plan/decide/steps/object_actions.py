@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import replace
 
@@ -9,7 +10,7 @@ from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.private_material_filter import extract, recode_data
 from bevel_tui.plan.running.gateway_service import find_gateway_service, find_missing_names
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.running.running import Running, pair_each
 from bevel_tui.plan.running.step_questions import GivenSecrets, ImportedSource, ZoneChange
 from bevel_tui.plan.step_queries import find_producer, get_gateway_of, list_private_keys, select_releases
 from bevel_tui.records.errors import BevelError
@@ -30,6 +31,9 @@ from bevel_tui.records.steps import (
 )
 
 _ABSENT = Decision("create", "it does not exist", ready=False)
+_FAILURES = ("NamespaceDeletionDiscoveryFailure", "NamespaceDeletionGroupVersionParsingFailure")
+#: finalizers of Kubernetes' own controllers, which remove them (``foo.example.com/bar in 1 resource instances``)
+_OWN = re.compile(r"^(?:kubernetes\.io/|[a-z]+\.kubernetes\.io/|foregroundDeletion|orphan)")
 
 
 def decide_object(running: Running, step: Step) -> Decision | None:
@@ -175,3 +179,21 @@ def _decide_handoff_object(
     material = extract(step, source, list_private_keys(proposal.plan.steps, step.source, step.cluster))
     is_current = KubeObject(existing_target).data == recode_data(material.data, step.source.kind, target.kind)
     return NOTHING if is_current else Decision("update", "it differs from its source", ready=False)
+
+
+def is_deletion_blocked(namespace: Object) -> bool:
+    """Whether the deletion of a namespace depends on a controller that may never act. The run does not wait for it."""
+    namespace = KubeObject(namespace)
+    if any(namespace.condition(failure).is_true for failure in _FAILURES):
+        return True
+    finalizers = namespace.condition("NamespaceFinalizersRemaining")
+    names = finalizers.message.partition("finalizers remaining: ")[2].split(",")
+    return finalizers.is_true and not all(_OWN.match(name.strip()) for name in names)
+
+
+def list_terminating(proposal: Proposal) -> list[NamespaceStep]:
+    """Return the plan's namespaces whose deletion is worth a wait. Objects that a run creates would go with them."""
+    running = proposal.running
+    steps = [step for step in proposal.plan.steps if isinstance(step, NamespaceStep) and running.is_own(step)]
+    namespaces = pair_each(lambda step: KubeObject(running.namespace(step.cluster, step.namespace).manifest), steps)
+    return [step for step, namespace in namespaces if namespace.is_being_deleted and not is_deletion_blocked(namespace)]

@@ -91,7 +91,7 @@ def _divide_nodes(
     nodes, decisions = lost_volumes.list_reachable_nodes(proposal.network, proposal.plan.steps), proposal.decisions
     validator_ids = list_founder_ids(applied, "validator")
     validators = [step for step in nodes if step.id in validator_ids and step.managed]
-    absent = [step for step in validators if (repair := decisions[step.id].repair) and repair.verb == "install"]
+    absent = [step for step in validators if _will_install(decisions[step.id])]
     other_nodes = [step for step in nodes if step not in absent and (not step.managed or decisions[step.id].records)]
     return validators, absent, other_nodes
 
@@ -102,6 +102,10 @@ def _chain_groups(
     """Cut `order` into groups of `size`, and return for each absent validator the group before its own."""
     groups = [tuple(order[start : start + size]) for start in range(0, len(order), size)]
     return {step.id: earlier for earlier, group in pairwise(groups) for step in group if step in absent}
+
+
+def _will_install(decision: Decision) -> bool:
+    return decision.repair is not None and decision.repair.verb == "install"
 
 
 def find_forgetful_nodes(

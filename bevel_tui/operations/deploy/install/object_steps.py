@@ -1,4 +1,4 @@
-"""Creation of a Secret that charts need. An existing Secret is only written if its content differs."""
+"""The steps that write one object which charts need: a namespace or a Secret. What others have created stays as it is."""
 
 from __future__ import annotations
 
@@ -6,19 +6,21 @@ import time
 from collections.abc import Mapping
 
 from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.labels import is_ours, network_labels
-from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import KeysStep, ObjectRef, SecretStep
+from bevel_tui.records.steps import KeysStep, NamespaceStep, ObjectRef, SecretStep
+from bevel_tui.records.text.shell import kubectl
 
 _TOO_LATE = Problem(
     "The nodes have restarted too late for this change of the rules.", "Deploy again, which allows twice the time."
 )
 
 
-async def perform(ctx: RunContext, step: SecretStep) -> Result:
+async def write_secret(ctx: RunContext, step: SecretStep) -> Result:
     """Create or update the Secret. One that bevel-tui did not create is left unchanged. Raises ApiError."""
     client = ctx.access(step).client
     data = ctx.tools.secrets.data(step)
@@ -30,7 +32,7 @@ async def perform(ctx: RunContext, step: SecretStep) -> Result:
             if max(time.time(), server_time or 0) >= step.too_late_at:
                 return Result("failed", problem=_TOO_LATE)
         if not await create_missing(client, new_secret):
-            return await perform(ctx, step)
+            return await write_secret(ctx, step)
         return Result("ok")
     if KubeObject(existing_secret).data == data:
         return Result("unchanged")
@@ -38,15 +40,39 @@ async def perform(ctx: RunContext, step: SecretStep) -> Result:
         text = f"Secret {step.namespace}/{step.name} exists, but bevel-tui did not create it and will not change it."
         ctx.warn(step, text)
         return Result("unchanged")
-    existing_secret["data"] = data
-    existing_secret["metadata"].pop("managedFields", None)
-    await client.replace(existing_secret)
+    await replace_data(client, existing_secret, data)
     if step.applied_by is not None:
         await client.delete(step.applied_by)
     return Result("ok")
+
+
+async def replace_data(client: ClusterClient, existing: MutableObject, data: Mapping[str, str]) -> None:
+    """Give a Secret or a ConfigMap other data, unless it has changed since it was read. Raises ApiError."""
+    existing["metadata"].pop("managedFields", None)
+    await client.replace({**existing, "data": data})
 
 
 def build_secret(ctx: RunContext, step: SecretStep | KeysStep, data: Mapping[str, str], kind: str = "Opaque") -> Object:
     """Return the Secret of a step. `data` is in base64."""
     metadata = {"name": step.name, "namespace": step.namespace, "labels": network_labels(ctx.plan.network_name)}
     return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": kind, "data": data}
+
+
+async def create_namespace(ctx: RunContext, step: NamespaceStep) -> Result:
+    """Create the namespace if it does not exist. An existing one is used without changes. Raises ApiError."""
+    client = ctx.access(step).client
+    name = str(step.namespace)
+    namespace = KubeObject(await client.get(ObjectRef("v1", "Namespace", name)))
+    if not namespace:
+        labels = {**dict(step.labels), **network_labels(ctx.plan.network_name)}
+        new_namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
+        return Result("ok" if await create_missing(client, new_namespace) else "unchanged")
+    if namespace.phase != "Terminating":
+        return Result("unchanged")
+    reasons = [
+        condition.message.rstrip(".") for condition in namespace.conditions if condition.is_true and condition.message
+    ]
+    why = f": {'; '.join(reasons)}" if reasons else ""
+    command = f"{kubectl(ctx.access(step).context)} get namespace {name} -o yaml"
+    remedy = f"Wait until the namespace is deleted. If this takes too long, find out why: {command}"
+    return Result.failed(f"Namespace {name} is being deleted{why}.", remedy)
