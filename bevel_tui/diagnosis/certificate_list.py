@@ -7,24 +7,23 @@ handshakes.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.platforms.common.module_protocols import Certificates
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.certificate import Certificate
-from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
 
 #: seconds before the expiry at which a warning begins, because several organizations may have to sign
 SOON = 90 * 86400.0
 #: keys of Secrets in which Bevel's charts keep copies of a CA's or an administrator's certificate
 _COPIES = frozenset({"cacrt", "cacerts", "tlscacerts", "admincerts", "ca.crt", "cacert", "rootca", "truststore.jks"})
 #: lines about a certificate in the evidence of a TLS check
-_CERTIFICATE_LINE = re.compile(r"certificate (subject|issuer|expires|SHA-256): (.+)")
+_CERTIFICATE_LINE = LazyRegex(r"certificate (subject|issuer|expires|SHA-256): (.+)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,7 +96,8 @@ def _served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
     clocks = {cluster.cluster: cluster.now for cluster in snapshot.clusters}
     known_fingerprints = set()
     for check in snapshot.checks:
-        facts = _read_facts(check) if check.id == "tls-handshake" and check.vantage == "here" else {}
+        lines = check.evidence if (check.id, check.vantage) == ("tls-handshake", "here") else ()
+        facts = {match[1]: match[2] for match in map(_CERTIFICATE_LINE.fullmatch, lines) if match}
         if "SHA-256" not in facts or facts["SHA-256"] in known_fingerprints:
             continue
         try:
@@ -123,10 +123,6 @@ def _served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
         )
 
 
-def _read_facts(check: CheckResult) -> dict[str, str]:
-    return {match[1]: match[2] for line in check.evidence if (match := _CERTIFICATE_LINE.fullmatch(line))}
-
-
 def _owner_of_host(snapshot: Snapshot, host: str) -> tuple[str, str, str]:
     """Network, platform and organization of a host. Empty if unknown."""
     for network in snapshot.networks:
@@ -136,14 +132,17 @@ def _owner_of_host(snapshot: Snapshot, host: str) -> tuple[str, str, str]:
     return "", "", ""
 
 
+def find_namespace_owner(snapshot: Snapshot, cluster: str, namespace: str) -> NetworkFacts:
+    """The network of a namespace. It is empty if there is none."""
+    return next((one for one in snapshot.networks if namespace in one.namespaces.get(cluster, ())), NetworkFacts(""))
+
+
 @cache_in_snapshot
 def _owner_of_namespace(snapshot: Snapshot, cluster: str, namespace: str) -> tuple[str, str, str]:
     """Network, platform and organization of a namespace. Empty if unknown."""
-    for network in snapshot.networks:
-        if namespace in network.namespaces.get(cluster, ()):
-            owners = (s.organization for s in network.steps if (s.cluster, s.namespace) == (cluster, namespace))
-            return network.name, network.platform, next(filter(None, owners), "")
-    return "", "", ""
+    network = find_namespace_owner(snapshot, cluster, namespace)
+    owners = (step.organization for step in network.steps if (step.cluster, step.namespace) == (cluster, namespace))
+    return network.name, network.platform, next(filter(None, owners), "")
 
 
 def _describe_gaps(snapshot: Snapshot) -> Iterator[str]:

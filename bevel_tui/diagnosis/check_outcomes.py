@@ -5,8 +5,7 @@ The code of a check ends with its kind of failure (`reachability.protocols.strea
 
 from __future__ import annotations
 
-import re
-
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Facts, Finding
 
@@ -15,12 +14,12 @@ CONNECTED = frozenset({"NET-ANSWER", "TLS-SERVED"})
 _INTERRUPTED = frozenset({"closed", "refused", "unreachable"})
 _GATEWAY_ERRORS = frozenset({502, 503, 504})
 #: the status line of a response. Stored snapshots have the status only there
-_STATUS_LINE = re.compile(r"HTTP (\d{3})\b")
+_STATUS_LINE = LazyRegex(r"^HTTP (\d{3})\b")
 
 
 def read_check_facts(result: CheckResult) -> Facts:
     """Return the facts of a failed check for its finding."""
-    status_line = next(filter(None, map(_STATUS_LINE.match, result.evidence)), None)
+    status_line = _STATUS_LINE.search_lines(result.evidence)
     return Facts(
         check_code=result.code or "",
         check_target=result.target,

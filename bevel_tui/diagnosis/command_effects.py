@@ -10,9 +10,10 @@ import re
 import shlex
 from collections.abc import Iterator
 
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.records.findings import Effect
 
-_QUOTE = re.compile(r"[\"'\\]")
+_QUOTE = LazyRegex(r"[\"'\\]")
 _ORDER: tuple[Effect, ...] = ("reads", "restarts", "changes", "destroys")
 #: options of kubectl and helm whose value is the next word
 _VALUED = {"--context", "--kube-context", "--kubeconfig", "-n", "--namespace", "-l", "-o", "-c", "--field-selector"}
@@ -35,7 +36,7 @@ _READS = {
     "vault": {"status"},
 }
 #: kinds whose deletion is final, because they contain data, keys or other objects
-_DATA = re.compile(
+_DATA = LazyRegex(
     r"^(?:pvc|pv|persistentvolume|namespace|ns|secret|volumeattachment|crd|customresourcedefinition|node)"
 )
 

@@ -5,52 +5,65 @@ A rule only sees its own kind of object, so that it stays small. What needs seve
 
 from __future__ import annotations
 
-import re
-
 from bevel_tui.diagnosis.causes.circumstances import add_circumstances
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
+from bevel_tui.diagnosis.causes.past_complaints import find_past_lines
 from bevel_tui.diagnosis.causes.root_causes import link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import add_server_errors
 from bevel_tui.diagnosis.causes.shared_causes import find_shared_causes
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import Pending, mask_finding
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.relations.rollouts import calm_findings, is_passing
-from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
-from bevel_tui.diagnosis.rules.all_rules import apply_wide_rules, collect_findings, report_unnamed_problems
+from bevel_tui.diagnosis.rules.all_rules import ACROSS, collect_findings
+from bevel_tui.diagnosis.rules.api_access import is_answering
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
+from bevel_tui.diagnosis.rules.fallback_rules import report_unnamed_problems
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
+from bevel_tui.diagnosis.rules.running_logs import report_complaints
 from bevel_tui.records.findings import Diagnosis, Finding, insert_context
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.text.shell import quoted, use_kubeconfig
 
-_NETWORK_COMMAND = re.compile(r"(^|&& )bevel-tui (?!restore )")
+_NETWORK_COMMAND = LazyRegex(r"(^|&& )bevel-tui (?!restore )")
 
 
 def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
     """Diagnose a snapshot. The most severe root causes are first, each followed by its consequences. Commands name
-    `kubeconfig` if it is not the default one.
+    `kubeconfig` if it is not the default one."""
+    return Diagnosis(findings=tuple(map(mask_finding, add_evidence(snapshot, find_problems(snapshot, kubeconfig)))))
+
+
+def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Finding, ...]:
+    """The findings of `diagnose`, not masked yet, and with only the evidence on which they rest.
 
     The findings of a cluster are cached with its snapshot. In a stream of snapshots, only changed clusters are
     diagnosed again.
     """
-    all_findings: list[Finding] = []
+    findings: list[Finding] = []
     for cluster in snapshot.clusters:
-        all_findings += _diagnose_cluster(cluster, find_pending_objects(snapshot, cluster))
-    all_findings += (_insert_cluster_context(snapshot, finding) for finding in apply_wide_rules(snapshot))
-    all_findings = calm_findings(
-        f.model_copy(update={"severity": "info"}) if is_passing(snapshot, f) else f for f in all_findings
-    )
-    diagnosis = link_causes(snapshot, (_insert_kubeconfig(snapshot, f, kubeconfig) for f in all_findings))
-    findings = _add_shared_causes(snapshot, diagnosis, kubeconfig)
-    return Diagnosis(findings=tuple(map(mask_finding, add_evidence(snapshot, findings))))
+        pending, past_lines = find_pending_objects(snapshot, cluster), find_past_lines(snapshot, cluster)
+        findings += _diagnose_cluster(cluster, pending, past_lines)
+    findings += (_insert_cluster_context(snapshot, finding) for rule in ACROSS for finding in rule(snapshot))
+    findings = [f.model_copy(update={"severity": "info"}) if is_passing(snapshot, f) else f for f in findings]
+    diagnosis = link_causes(snapshot, (_insert_kubeconfig(snapshot, f, kubeconfig) for f in calm_findings(findings)))
+    return _add_shared_causes(snapshot, diagnosis, kubeconfig)
 
 
 @cache_in_snapshot
-def _diagnose_cluster(cluster: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
-    rule_findings = (*collect_findings(cluster, pending), *report_unnamed_problems(cluster, pending))
-    findings = add_circumstances(cluster, add_server_errors(cluster, derive_remedies(cluster, rule_findings)))
-    return tuple(insert_context(finding, cluster.context or cluster.cluster) for finding in findings)
+def _diagnose_cluster(
+    cluster: ClusterSnapshot, pending: Pending, past_lines: frozenset[tuple[str, str]]
+) -> list[Finding]:
+    findings = collect_findings(cluster, pending)
+    if is_answering(cluster):
+        findings += (*report_complaints(cluster, past_lines), *report_unnamed_problems(cluster))
+    if not findings:
+        return []
+    from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies  # a healthy network needs none
+
+    refined = add_circumstances(cluster, add_server_errors(cluster, derive_remedies(cluster, findings)))
+    return [insert_context(finding, cluster.context or cluster.cluster) for finding in refined]
 
 
 def _add_shared_causes(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | None) -> tuple[Finding, ...]:

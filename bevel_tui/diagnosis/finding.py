@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.knowledge.advice import Advice, is_unexplained, list_names
@@ -30,6 +31,70 @@ def may_come(pending: Pending, kind: str, name: str, namespace: str | None) -> b
     return any(ref.kind == kind and ref.name == name and ref.namespace == namespace for ref in pending)
 
 
+class ClusterItem(NamedTuple):
+    """What a finding can be about: an object, or an item that is not a Kubernetes object, such as a ``Release``, ``Host``, ``Vault``
+    or ``Cluster``. `namespace` is empty if it has none."""
+
+    cluster: str
+    kind: str
+    namespace: str
+    name: str
+
+    @property
+    def key(self) -> str:
+        """``Kind/namespace/name``."""
+        return f"{self.kind}/{self.namespace}/{self.name}"
+
+    def kubectl(self, verb: str, options: str = "") -> str:
+        """The kubectl command that applies a verb to this object."""
+        return kubectl(self.namespace, f"{verb} {self.kind.lower()} {self.name} {options}".rstrip())
+
+    def report(
+        self,
+        code: str,
+        cause: str,
+        remedy: str,
+        *,
+        command: str | None = None,
+        evidence: Iterable[object] = (),
+        blames: Iterable[str] = (),
+        severity: Severity | None = None,
+        terminal: bool = False,
+        facts: Facts = _NO_FACTS,
+    ) -> Finding:
+        """Create a finding about this item. The default severity is that of the catalogue.
+
+        Each piece of evidence is shortened to one line without control characters. The evidence is the finding's quotation,
+        unless `facts` has one.
+        """
+        finding = Finding(
+            code=code,
+            severity=severity or BY_CODE[code].severity,
+            cluster=self.cluster,
+            namespace=self.namespace or None,
+            kind=self.kind,
+            name=self.name,
+            cause=cause,
+            evidence=tuple(dict.fromkeys(line for line in map(quote, evidence) if line)),
+            remedy=remedy,
+            command=command,
+            blames=tuple(blames),
+            terminal=terminal,
+        )
+        quotation = facts.quotation or " ".join(finding.evidence)
+        return finding.with_facts(replace(facts, advice=list_names(remedy), quotation=quotation))
+
+
+def locate(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> ClusterItem:
+    """The item for an object. The objects of a snapshot can lack their kind."""
+    return ClusterItem(snapshot.cluster, kind, obj.namespace or "", obj.name)
+
+
+def locate_cluster(name: str) -> ClusterItem:
+    """The item for a whole cluster."""
+    return ClusterItem(name, "Cluster", "", name)
+
+
 def make_finding(
     code: str,
     snapshot: ClusterSnapshot | str,
@@ -46,32 +111,21 @@ def make_finding(
     terminal: bool = False,
     facts: Facts = _NO_FACTS,
 ) -> Finding:
-    """Create a finding with the severity from the catalogue. `about` is the object, or a name for items that are not
-    Kubernetes objects. In this case `where` is the namespace.
-
-    Each piece of evidence is shortened to one line without control characters. The evidence is the finding's quotation,
-    unless `facts` has one.
-    """
-    namespace, name = where, about
-    if not isinstance(name, str):
-        obj = KubeObject(name)
-        namespace, name = obj.namespace, obj.name
-    finding = Finding(
-        code=code,
-        severity=severity or BY_CODE[code].severity,
-        cluster=snapshot if isinstance(snapshot, str) else snapshot.cluster,
-        namespace=namespace,
-        kind=kind,
-        name=name,
-        cause=cause,
-        evidence=tuple(dict.fromkeys(line for line in map(quote, evidence) if line)),
-        remedy=remedy,
+    """`ClusterItem.report` for callers that have the parts of the item."""
+    cluster = snapshot if isinstance(snapshot, str) else snapshot.cluster
+    if not isinstance(about, str):
+        where, about = KubeObject(about).namespace, KubeObject(about).name
+    return ClusterItem(cluster, kind, where or "", about).report(
+        code,
+        cause,
+        remedy,
         command=command,
-        blames=tuple(blames),
+        evidence=evidence,
+        blames=blames,
+        severity=severity,
         terminal=terminal,
+        facts=facts,
     )
-    quotation = facts.quotation or " ".join(finding.evidence)
-    return finding.with_facts(replace(facts, advice=list_names(remedy), quotation=quotation))
 
 
 def get_advice(finding: Finding) -> Advice:
@@ -84,46 +138,34 @@ def lacks_remedy(finding: Finding) -> bool:
     return is_unexplained(get_advice(finding))
 
 
+def end_sentence(text: str) -> str:
+    """Add a full stop to a sentence that ends with the words of another program, unless these have their own mark."""
+    return text if text.endswith((".", "!", "?")) else f"{text.removesuffix(':')}."
+
+
 def replace_remedy(finding: Finding, remedy: str, command: str | None = None) -> Finding:
     """Return the finding with another remedy, and with another command if one is given."""
     revised = finding.model_copy(update={"remedy": str(remedy), "command": command or finding.command})
     return revised.with_facts(replace(finding.facts, advice=list_names(remedy)))
 
 
-def end_sentence(text: str) -> str:
-    """Add a full stop to a sentence that ends with the words of another program, unless these have their own mark."""
-    return text if text.endswith((".", "!", "?")) else f"{text.removesuffix(':')}."
-
-
 def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Finding:
     """Return the finding with another sentence in its cause. `quotation` has the words of other programs in this sentence."""
-    extended = finding.model_copy(update={"cause": f"{end_sentence(finding.cause)} {sentence}"})
-    facts = finding.facts
-    return extended.with_facts(
-        replace(
-            facts,
-            quotation=f"{facts.quotation} {quotation}".strip(),
-            problem=facts.problem or finding.cause,
-            details=(*facts.details, sentence),
-        )
+    facts, problem = finding.facts, finding.facts.problem or finding.cause
+    facts = replace(
+        facts, quotation=f"{facts.quotation} {quotation}".strip(), problem=problem, details=(*facts.details, sentence)
     )
+    return finding.model_copy(update={"cause": f"{end_sentence(finding.cause)} {sentence}"}).with_facts(facts)
 
 
 def mask_finding(finding: Finding) -> Finding:
     """Return a finding as it may leave the program, with the secrets in its quotations masked."""
-    if not has_hint_of_secret(" ".join((finding.cause, finding.remedy, finding.facts.quotation, *finding.evidence))):
+    facts = finding.facts
+    if not has_hint_of_secret(" ".join((finding.cause, finding.remedy, facts.quotation, *finding.evidence))):
         return finding
-    texts = {
-        "cause": mask_text(finding.cause),
-        "remedy": mask_text(finding.remedy),
-        "evidence": tuple(map(mask_text, finding.evidence)),
-    }
-    facts = replace(
-        finding.facts,
-        quotation=mask_text(finding.facts.quotation),
-        problem=mask_text(finding.facts.problem),
-        details=tuple(map(mask_text, finding.facts.details)),
-    )
+    evidence, details = tuple(map(mask_text, finding.evidence)), tuple(map(mask_text, facts.details))
+    texts = {"cause": mask_text(finding.cause), "remedy": mask_text(finding.remedy), "evidence": evidence}
+    facts = replace(facts, quotation=mask_text(facts.quotation), problem=mask_text(facts.problem), details=details)
     return finding.model_copy(update=texts).with_facts(facts)
 
 

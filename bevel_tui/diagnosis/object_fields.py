@@ -2,17 +2,30 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Literal, overload
 
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, shorten_line
-from bevel_tui.records.objects import ContainerSpec, KubeEvent, KubeObject, KubeService, Object, Pod, Workload
+from bevel_tui.records.objects import (
+    ContainerSpec,
+    ContainerStatus,
+    KubeEvent,
+    KubeObject,
+    KubeService,
+    Object,
+    Pod,
+    Workload,
+    WorkloadKind,
+)
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 
 #: maximum length of a quoted message in characters
 _MAX = 600
+#: maximum age of a current event in seconds. Controllers and the kubelet retry at least every five minutes
+FRESH = 600.0
+POD_CREATORS: tuple[WorkloadKind, ...] = ("Job", "StatefulSet", "ReplicaSet", "DaemonSet")
 
 
 def age(snapshot: ClusterSnapshot, time: float | None) -> float:
@@ -37,6 +50,11 @@ def blame_node(pod: Pod) -> tuple[str, ...]:
     return (f"Node//{pod.pod_spec.node_name}",) if pod.pod_spec.node_name else ()
 
 
+def list_objects(snapshot: ClusterSnapshot, kinds: Iterable[str]) -> Iterator[tuple[str, KubeObject]]:
+    """The objects of several kinds, each after its kind."""
+    return ((kind, obj) for kind in kinds for obj in snapshot.of(kind))
+
+
 def is_missing(snapshot: ClusterSnapshot, kind: str, namespace: str | None, name: str) -> bool:
     """Whether an object does not exist. False if its kind cannot be read."""
     return snapshot.knows(kind) and snapshot.find(kind, namespace, name) is None
@@ -53,6 +71,13 @@ def list_job_pods(snapshot: ClusterSnapshot, namespace: str | None, job: str) ->
     return [pod for pod in snapshot.of("Pod") if pod.namespace == namespace and is_owned_by(pod, "Job", job)]
 
 
+@cache_in_snapshot
+def list_waiting_containers(snapshot: ClusterSnapshot) -> list[tuple[Pod, ContainerStatus]]:
+    """The containers that wait, each after its pod. Pods that have ended are left out."""
+    pods = (pod for pod in snapshot.of("Pod") if not pod.has_ended)
+    return [(pod, container) for pod in pods for container in pod.all_statuses if container.waiting]
+
+
 def find_container(pod: Pod, name: str) -> ContainerSpec:
     """A container or init container in a pod's spec. It is empty if there is none."""
     return next((container for container in pod.pod_spec.all_containers if container.name == name), ContainerSpec())
@@ -61,6 +86,11 @@ def find_container(pod: Pod, name: str) -> ContainerSpec:
 def read_log(snapshot: ClusterSnapshot, pod: Pod, container: str) -> tuple[str, ...]:
     """The lines that the snapshot has of a container's log."""
     return snapshot.logs.get(f"{pod.namespace}/{pod.name}/{container}", ())
+
+
+def read_logs(snapshot: ClusterSnapshot, pod: Pod) -> dict[str, tuple[str, ...]]:
+    """The logs of a pod, by the names of its containers."""
+    return {container.name: read_log(snapshot, pod, container.name) for container in pod.all_statuses}
 
 
 def selects(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:
@@ -163,8 +193,31 @@ def events_about(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> tuple
     return tuple(sorted(own_events, key=lambda event: event.last_seen_at or 0.0))
 
 
+def list_recent_events(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> list[KubeEvent]:
+    """The current events about an object, newest first."""
+    return [event for event in reversed(events_about(snapshot, obj, kind)) if is_fresh(snapshot, event)]
+
+
+def is_fresh(snapshot: ClusterSnapshot, event: KubeEvent) -> bool:
+    """Whether an event still describes the present."""
+    return snapshot.now - (event.last_seen_at or 0.0) < FRESH
+
+
+@cache_in_snapshot
+def list_failed_creations(snapshot: ClusterSnapshot) -> list[tuple[str, Workload, list[KubeEvent]]]:
+    """The workloads whose pods the API server has refused, each between its kind and these events, newest first."""
+    if not any(event.reason == "FailedCreate" for event in snapshot.of("Event")):
+        return []  # a healthy network needs no index of its events
+    failures: list[tuple[str, Workload, list[KubeEvent]]] = []
+    for kind in POD_CREATORS:
+        for workload in snapshot.of(kind):
+            if events := [event for event in events_about(snapshot, workload, kind) if event.reason == "FailedCreate"]:
+                failures.append((kind, workload, events[::-1]))
+    return failures
+
+
 #: kubelet: "Back-off pulling image", "Error: ImagePullBackOff", "Error syncing pod, skipping: ... CrashLoopBackOff"
-_BACK_OFF = re.compile(r"^back-off |^error: \w+backoff$|^error syncing pod\b.*\w+backoff", re.IGNORECASE | re.DOTALL)
+_BACK_OFF = LazyRegex(r"(?is)^back-off |^error: \w+backoff$|^error syncing pod\b.*\w+backoff")
 
 
 def reports_back_off(event: KubeEvent) -> bool:
@@ -192,7 +245,7 @@ def is_name_server(deployment: Workload) -> bool:
     return deployment.namespace == "kube-system" and deployment.labels.get("k8s-app") == "kube-dns"
 
 
-_RULER = re.compile(r" [-=]{20,}")
+_RULER = LazyRegex(r" [-=]{20,}")
 
 
 def quote(text: object) -> str:
@@ -228,18 +281,11 @@ def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str,
         if parent is None:
             return owner.kind, owner.name
         current, kind = parent, owner.kind
-    if kind == "PersistentVolumeClaim" and (stateful_set := _find_claiming_set(snapshot, current.name)):
-        return "StatefulSet", stateful_set.name
+    prefix, _, ordinal = current.name.rpartition("-")
+    for stateful_set in snapshot.of("StatefulSet") if kind == "PersistentVolumeClaim" and ordinal.isdigit() else ():
+        if any(prefix == f"{template.name}-{stateful_set.name}" for template in stateful_set.claim_templates):
+            return "StatefulSet", stateful_set.name
     return kind, current.name
-
-
-def _find_claiming_set(snapshot: ClusterSnapshot, claim_name: str) -> Workload | None:
-    prefix, _, ordinal = claim_name.rpartition("-")
-    for stateful_set in snapshot.of("StatefulSet"):
-        for template in stateful_set.claim_templates:
-            if prefix == f"{template.name}-{stateful_set.name}" and ordinal.isdigit():
-                return stateful_set
-    return None
 
 
 def read_scope_settings(workload: KubeObject | None) -> Mapping[str, str]:

@@ -6,11 +6,14 @@ Only this is read whole (`operations.watch.investigation`).
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import product
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods, find_pods_behind
-from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode
+from bevel_tui.diagnosis.diagnose import find_problems
+from bevel_tui.diagnosis.finding import mask_finding
+from bevel_tui.diagnosis.indexes import group_pairs
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.reachability import find_lagging_nodes
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
@@ -28,35 +31,23 @@ class Suspects(NamedTuple):
 
 def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     """Return the problems of each cluster that has any."""
-    findings: dict[str, list[Finding]] = {}
-    namespaces: dict[str, set[str]] = {}
-    pods: dict[str, dict[DependencyNode, Pod]] = {}
     needs = DependencyGraph(snapshot)
-    for finding in diagnose(snapshot).findings:
-        if finding.code == "EXPOSED":  # nothing has failed
-            continue
-        findings.setdefault(finding.cluster, []).append(finding)
-        namespaces.setdefault(finding.cluster, set()).update(_list_namespaces(snapshot, finding))
-        for dependency, pod in find_involved_pods(snapshot, needs, finding):
-            pods.setdefault(dependency.cluster, {})[dependency] = pod
-    for finding in find_lagging_nodes(snapshot):
-        for dependency, pod in find_pods_behind(snapshot, needs, finding):
-            pods.setdefault(dependency.cluster, {})[dependency] = pod
-    return {
-        cluster: Suspects(
-            tuple(findings.get(cluster, ())),
-            frozenset(namespaces.get(cluster, ())),
-            tuple(pods.get(cluster, {}).values()),
-        )
-        for cluster in {*findings, *namespaces, *pods}
-    }
+    findings = [mask_finding(one) for one in find_problems(snapshot) if one.code != "EXPOSED"]  # nothing has failed
+    pods = dict(pair for finding in findings for pair in find_involved_pods(needs, finding))
+    pods.update(pair for finding in find_lagging_nodes(snapshot) for pair in find_pods_behind(needs, finding))
+    findings_by_cluster = group_pairs((finding.cluster, finding) for finding in findings)
+    pods_by_cluster = group_pairs((item.cluster, pod) for item, pod in pods.items())
+    suspects = {}
+    for cluster in {*findings_by_cluster, *pods_by_cluster}:
+        own = findings_by_cluster.get(cluster, [])
+        namespaces = frozenset(_list_namespaces(snapshot, cluster, own))
+        suspects[cluster] = Suspects(tuple(own), namespaces, tuple(pods_by_cluster.get(cluster, ())))
+    return suspects
 
 
-def _list_namespaces(snapshot: Snapshot, finding: Finding) -> Iterator[str]:
-    """The namespace of a finding's object, or that of the node behind its host."""
-    if finding.namespace:
-        yield finding.namespace
-    for network in snapshot.networks:
-        for endpoint in network.endpoints:
-            if finding.cluster == endpoint.cluster and finding.name in {endpoint.host, endpoint.release}:
-                yield endpoint.service_namespace
+def _list_namespaces(snapshot: Snapshot, cluster: str, findings: list[Finding]) -> Iterator[str]:
+    """The namespaces of the findings' objects, and those of the nodes behind their hosts."""
+    yield from (finding.namespace for finding in findings if finding.namespace)
+    for finding, endpoint in product(findings, snapshot.list_endpoints(cluster)):
+        if finding.name in {endpoint.host, endpoint.release}:
+            yield endpoint.service_namespace

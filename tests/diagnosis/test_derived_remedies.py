@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.diagnosis.finding import make_finding
+from bevel_tui.diagnosis.finding import ClusterItem
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, compose_advice
 from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
 from bevel_tui.operations.watch.watched_kinds import reduce_object
@@ -33,7 +33,7 @@ def derive(
     held = {"Pod": (pod(),), "Service": (SERVICE,), "EndpointSlice": (endpoints(ready=True),), **objects}
     releases = (ReleaseState("org", "node", 1, "deployed", network=network),) if network else ()
     cluster = ClusterSnapshot("east", NOW, held, {}, "east", releases=releases)
-    finding = make_finding(code, cluster, kind, name, cause, remedy, where="org", facts=Facts(quotation=cause))
+    finding = ClusterItem(cluster.cluster, kind, "org", name).report(code, cause, remedy, facts=Facts(quotation=cause))
     return next(iter(derive_remedies(cluster, [finding])))
 
 

@@ -15,9 +15,10 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.diagnosis.catalogue import BY_CODE, CATALOGUE, GROUPS, page
+from bevel_tui.diagnosis.catalogue import BY_CODE, page
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.knowledge.entries import load_table
+from bevel_tui.diagnosis.knowledge.files import read_file
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
 from bevel_tui.diagnosis.short_findings import SHORT, get_short_cause
 from bevel_tui.records.findings import Finding
@@ -112,12 +113,12 @@ def test_a_recording_is_comparable_and_stays_what_it_is() -> None:
 
 
 def test_the_catalogue_is_whole() -> None:
-    assert len(BY_CODE) == len(CATALOGUE) >= 60
-    assert {entry.group for entry in CATALOGUE} == set(GROUPS)
+    assert len(BY_CODE) == len(read_file("codes")["code"]) >= 60
+    assert {entry.group for entry in BY_CODE.values()} == set(read_file("codes")["groups"])
     assert {words.code for words in (*list_log_entries(), *load_table("running_logs"), *load_table("finality"))} | {
         "POD-LOG",
         "POD-STALLED",
-    } == {entry.code for entry in CATALOGUE if entry.is_from_log} | {
+    } == {entry.code for entry in BY_CODE.values() if entry.is_from_log} | {
         "VLT-SEALED",
         "LEDGER-GENESIS",
         "CLUSTER-DNS",

@@ -8,8 +8,9 @@ from typing import Any
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.finding import ClusterItem
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
-from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import CREATED, HOME, founding_name, inventory_name
@@ -115,8 +116,8 @@ def test_deleted_key_explains_the_nodes_of_a_later_release() -> None:
     needs = DependencyGraph(
         replace(seen, clusters=(cluster,), networks=(replace(seen.networks[0], steps=(keys, node)),))
     )
-    assert DependencyNode("east", "Secret", "alpha-bes", "node-keys") in set(
-        needs.of(DependencyNode("east", "Pod", "alpha-bes", "node-0"))
+    assert ClusterItem("east", "Secret", "alpha-bes", "node-keys") in set(
+        needs.of(ClusterItem("east", "Pod", "alpha-bes", "node-0"))
     )
 
 

@@ -182,8 +182,8 @@ def test_error_that_a_healthy_node_logs_too_is_no_cause():
     assert "odd bootstrap" not in describe_cluster(objects, logs=logs, checks=(NO_TLS,))
 
 
-@pytest.mark.parametrize(("peers", "count"), [(2, 0), (0, 1)])
-def test_a_healthy_besu_node_has_no_complaints(peers, count):
+@pytest.mark.parametrize("peers", [2, 0])
+def test_routine_lines_of_besu_are_no_complaints(peers):
     lines = (
         "03:29:00 WARN  Besu | Forcing --bonsai-limit-trie-logs-enabled=false, since it cannot be enabled with FULL",
         "03:29:00 WARN  Besu | Forcing price bump for transaction replacement to 0, since min-gas-price is set to 0",
@@ -192,7 +192,7 @@ def test_a_healthy_besu_node_has_no_complaints(peers, count):
         "03:29:01 WARN  MainnetProtocolSpecs | Skipping system contract request processors for PoA consensus",
         f"03:29:13 INFO  FullSync | Unable to find sync target. Currently checking {peers} peers for usefulness",
     )
-    assert len(select_complaints(lines * 2)) == count
+    assert not select_complaints(lines * 2)
     assert not select_harmless_events(lines * 2)
 
 

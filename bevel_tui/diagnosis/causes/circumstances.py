@@ -5,19 +5,26 @@ A rule describes the state of one object. The reason for that state is often in 
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import end_sentence, extend_cause, get_advice, lacks_remedy, replace_remedy
+from bevel_tui.diagnosis.finding import (
+    end_sentence,
+    extend_cause,
+    get_advice,
+    lacks_remedy,
+    replace_remedy,
+)
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
+from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
 from bevel_tui.diagnosis.object_fields import age, quote, workload_of
 from bevel_tui.diagnosis.relations.rollouts import REVISION
 from bevel_tui.diagnosis.rules.failing_containers import find_unusual_warning, has_killed_container
-from bevel_tui.diagnosis.rules.log_patterns import CONNECTIONS
+from bevel_tui.diagnosis.rules.log_patterns import is_failed_connection
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
 from bevel_tui.records.problem import Problem
@@ -37,13 +44,13 @@ _USUAL_FOR_NODES = frozenset(
 #: codes that only say that a pod has not become ready, or has not finished
 _UNFINISHED = frozenset({"JOB-BACKOFF", "POD-PROBE"})
 #: KEDA: "Deactivated apps/v1.StatefulSet NAMESPACE/NAME from 1 to 0"
-_DEACTIVATED = re.compile(r"(?P<kind>\w+) (?P<key>\S+/\S+) from \d+ to 0$")
-_SERVICE_LOOKUP = re.compile(
+_DEACTIVATED = LazyRegex(r"(?P<kind>\w+) (?P<key>\S+/\S+) from \d+ to 0$")
+_SERVICE_LOOKUP = LazyRegex(
     r"lookup (?P<service>[\w-]+)\.(?P<namespace>[\w-]+)\.svc\.(?P<domain>[\w.-]+) on \S+: no such host"
 )
 #: seconds after which the kubelet has restarted a failing container, with a margin
 _LONGEST_BACKOFF = 360.0
-_GENERATED_SUFFIX = re.compile(r"-[a-z0-9]{5}$")
+_GENERATED_SUFFIX = LazyRegex(r"-[a-z0-9]{5}$")
 
 
 def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
@@ -59,7 +66,7 @@ def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
 
 
 @cache_in_snapshot
-def _list_recent_events(snapshot: ClusterSnapshot, kind: str) -> list[KubeEvent]:
+def _list_events_of_kind(snapshot: ClusterSnapshot, kind: str) -> list[KubeEvent]:
     """The recent events about objects of a kind, oldest first. They include objects that no longer exist."""
     events = (event for event in snapshot.of("Event") if event.subject.kind == kind)
     recent_events = [event for event in events if snapshot.now - (event.last_seen_at or 0.0) < _RECENT]
@@ -74,7 +81,7 @@ def _quote_event(event: KubeEvent) -> str:
 def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, str], list[KubeEvent]]:
     """The events about removed pods, by (kind, namespace, name) of the pod and of the Job that may have created it."""
     index: dict[tuple[str, str | None, str], list[KubeEvent]] = {}
-    for event in _list_recent_events(snapshot, "Pod"):
+    for event in _list_events_of_kind(snapshot, "Pod"):
         if event.reason in _REMOVALS:
             place, pod_name = event.subject.namespace or None, event.subject.name
             index.setdefault(("Pod", place, pod_name), []).append(event)
@@ -104,16 +111,12 @@ def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Problem | Non
     )
 
 
-def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Pod:
-    return snapshot.find("Pod", finding.namespace, finding.name) or Pod()
-
-
 def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """A template that has not reached a failing pod. Kubernetes does not replace a StatefulSet's pod that is not ready
     (kubernetes/kubernetes#67250)."""
     if finding.code in {"POD-LOG", "POD-TERMINATING"}:
         return None
-    pod = _find_pod(snapshot, finding)
+    pod = find_reporting_pod(snapshot, finding)
     kind, workload_name = workload_of(snapshot, pod, "Pod")
     workload = snapshot.find(kind, finding.namespace, workload_name) or KubeObject()
     spec = workload.spec
@@ -140,18 +143,17 @@ def _has_earlier_revision(pod: Pod, stateful_set: KubeObject) -> bool:
 def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """A warning about a pod that may show why its lookups or connections fail, or why its volume is not mounted in time."""
     is_unexplained_mount = finding.code == "MOUNT-FAIL" and lacks_remedy(finding)
-    if finding.code not in CONNECTIONS and not is_unexplained_mount:
+    if not is_failed_connection(finding.code) and not is_unexplained_mount:
         return None
-    warning = find_unusual_warning(snapshot, _find_pod(snapshot, finding))
+    warning = find_unusual_warning(snapshot, find_reporting_pod(snapshot, finding))
     return Problem(f"Kubernetes warns: {warning}", find_remedy(warning) or UNKNOWN_EVENT) if warning else None
 
 
 def _find_node_resolver(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """A pod that asks the name server of its node for the name of a Service."""
     lookup = find_failed_lookup(finding)
-    if lookup is None or ".svc" not in lookup.host:
-        return None
-    if _find_pod(snapshot, finding).spec.text("dnsPolicy") != "Default":
+    is_service = lookup is not None and ".svc" in lookup.host
+    if not is_service or find_reporting_pod(snapshot, finding).spec.text("dnsPolicy") != "Default":
         return None
     return Problem(
         "The pod uses its node's name server (hostNetwork or dnsPolicy), which does not know the names of Services",
@@ -160,15 +162,13 @@ def _find_node_resolver(snapshot: ClusterSnapshot, finding: Finding) -> Problem 
 
 
 def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """A Service with a cluster IP whose full name does not resolve. Its name does not depend on its pods."""
+    """A Service with a cluster IP whose full name does not resolve. Its name depends neither on its pods nor on an external one."""
     match = _SERVICE_LOOKUP.search(finding.facts.quotation) if finding.code == "POD-RESOLVE" else None
     service = snapshot.find("Service", match["namespace"], match["service"]) if match else None
     if match is None or service is None or service.spec.text("clusterIP") == "None":
         return None
-    if service.type == "ExternalName":  # its target may be missing
-        return None
     is_new = age(snapshot, service.created_at) < _LONGEST_BACKOFF
-    if is_new or _find_node_resolver(snapshot, finding):
+    if is_new or service.type == "ExternalName" or _find_node_resolver(snapshot, finding):
         return None
     return Problem(
         f"Service {match['namespace']}/{match['service']} exists, so the pod's name server does not serve the cluster domain {match['domain']}",
@@ -178,11 +178,11 @@ def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Pro
 
 def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The report of a node that has killed a process, for a container that was killed without exceeding its limit."""
-    pod = _find_pod(snapshot, finding)
+    pod = find_reporting_pod(snapshot, finding)
     if finding.code not in {"POD-CRASH", "POD-INIT"} or not has_killed_container(pod):
         return None
     node_name = pod.pod_spec.node_name
-    for event in reversed(_list_recent_events(snapshot, "Node")):
+    for event in reversed(_list_events_of_kind(snapshot, "Node")):
         if event.reason in NODE_MEMORY and event.subject.name == node_name:
             return Problem(
                 f"Node {node_name} has killed a process for lack of memory ({_quote_event(event)})",
@@ -194,7 +194,7 @@ def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Proble
 
 def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The newest warning about a node with a problem. The kubelet's events do not have the node's uid."""
-    for event in reversed(_list_recent_events(snapshot, "Node") if finding.code.startswith("NODE-") else ()):
+    for event in reversed(_list_events_of_kind(snapshot, "Node") if finding.code.startswith("NODE-") else ()):
         is_unusual = event.type == "Warning" and event.reason not in _USUAL_FOR_NODES
         if is_unusual and event.subject.name == finding.name:
             return Problem(f"Node {finding.name} also reports {_quote_event(event)}")
@@ -203,7 +203,7 @@ def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem |
 
 def _find_deactivation(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """The ScaledObject that has scaled a workload to zero, and would do so again."""
-    for event in _list_recent_events(snapshot, "ScaledObject") if finding.code == "WL-ZERO" else ():
+    for event in _list_events_of_kind(snapshot, "ScaledObject") if finding.code == "WL-ZERO" else ():
         target = _DEACTIVATED.search(event.message)
         if target and (target["kind"], target["key"]) == (finding.kind, f"{finding.namespace}/{finding.name}"):
             scaler = f"ScaledObject {event.subject.name}"

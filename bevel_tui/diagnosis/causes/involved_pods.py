@@ -6,36 +6,29 @@ from collections import deque
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.causes.server_lookup import find_gateways, find_servers, is_failing_client, list_other_programs
-from bevel_tui.diagnosis.rules.dependencies import ROUTES, DependencyGraph, DependencyNode, locate_finding
+from bevel_tui.diagnosis.finding import ClusterItem, locate
+from bevel_tui.diagnosis.rules.dependencies import ROUTES, DependencyGraph, locate_finding
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
-from bevel_tui.records.snapshot import Snapshot
 
 #: kinds on the way from an address to its pods
 _PATH = frozenset({"Host", "Ledger", "Service", *ROUTES})
 
 
-def find_involved_pods(
-    snapshot: Snapshot, needs: DependencyGraph, finding: Finding
-) -> Iterator[tuple[DependencyNode, Pod]]:
+def find_involved_pods(needs: DependencyGraph, finding: Finding) -> Iterator[tuple[ClusterItem, Pod]]:
     """Yield the running pods that may know more about a problem: those behind an address or node, and the servers of a client."""
     if finding.kind in {"Host", "Ledger"}:
-        yield from find_pods_behind(snapshot, needs, finding)
-    cluster = snapshot.cluster(finding.cluster)
+        yield from find_pods_behind(needs, finding)
+    cluster = needs.snapshot.cluster(finding.cluster)
     if cluster is None:
         return
-    pods: list[Pod] = []
-    if is_failing_client(finding):
-        pods = find_servers(cluster, finding) + find_gateways(cluster, finding)
+    pods = find_servers(cluster, finding) + find_gateways(cluster, finding) if is_failing_client(finding) else []
     for dependency in needs.list_ledger_pods(locate_finding(finding)):
-        pods += list_other_programs(cluster, cluster.find("Pod", dependency.namespace, dependency.name) or Pod())
-    for pod in pods:
-        yield DependencyNode(finding.cluster, "Pod", pod.namespace or "", pod.name), pod
+        pods += list_other_programs(cluster, needs.find_pod(dependency) or Pod())
+    yield from ((locate(cluster, "Pod", pod), pod) for pod in pods)
 
 
-def find_pods_behind(
-    snapshot: Snapshot, needs: DependencyGraph, finding: Finding
-) -> Iterator[tuple[DependencyNode, Pod]]:
+def find_pods_behind(needs: DependencyGraph, finding: Finding) -> Iterator[tuple[ClusterItem, Pod]]:
     """Yield the pods to which an address leads, or in which a ledger node runs. Other nodes of the ledger do not count."""
     queue = deque([locate_finding(finding)])
     visited = set(queue)

@@ -6,13 +6,14 @@ nothing shows that it is the right one.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import filterfalse
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.check_outcomes import is_unreached_backend
 from bevel_tui.diagnosis.finding import extend_cause
 from bevel_tui.diagnosis.indexes import group_pairs
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import (
     CALM,
@@ -35,10 +36,11 @@ from bevel_tui.records.snapshot import Snapshot
 
 #: maximum number of other pods that a finding quotes
 _PODS = 2
-_ABOUT_TLS = re.compile(r"cert|tls|ssl|secret|x509|\bkey|\bpem\b|\bcrt\b", re.IGNORECASE)
+#: the refusal of a certificate by a client is a consequence
+_ABOUT_TLS = LazyRegex(r"(?i)^(?!.*remote error: tls:).*(?:cert|tls|ssl|secret|x509|\bkey|\bpem\b|\bcrt\b)")
 #: By the code of a failed check or of a finding: what a log must mention to explain it. None: an object shows the cause.
 #: A server that presents a certificate runs, so its other complaints are about something else.
-_EXPLAINING_LOGS: dict[str, re.Pattern[str] | None] = {
+_EXPLAINING_LOGS: dict[str, LazyRegex | None] = {
     "route-missing": None,
     "TLS-NAMES": None,
     "TLS-MISSING": _ABOUT_TLS,
@@ -85,7 +87,8 @@ def _is_contradicted(needs: DependencyGraph, log: Finding, failure: Finding) -> 
     was_answered = failure.facts.http_status is not None and not is_unreached_backend(failure)
     if failure.kind == "Ledger" or was_answered:
         return is_about_lost_backend(log)
-    return failure.code == "NET-CLOSED" and needs.is_ledger_pod(locate_finding(log))
+    # a gateway accepts connections for a backend that it has lost
+    return failure.code == "NET-CLOSED" and (needs.is_ledger_pod(locate_finding(log)) or is_about_lost_backend(log))
 
 
 def is_about_lost_backend(finding: Finding) -> bool:
@@ -100,29 +103,20 @@ def add_other_logs(
     gravest_first = sorted(unreported_logs, key=lambda log: (min(map(read_level, log.evidence)), log.id))
     logs_by_cluster = group_pairs((log.cluster, log) for log in gravest_first)
     for finding in findings:
-        if _has_uncertain_cause(finding) and (logs := logs_by_cluster.pop(finding.cluster, None)):
-            problems = [each for each in findings if finding.id in {each.id, each.caused_by}]
-            yield _quote_logs(finding, [log for log in logs if _is_worth_quoting(needs, log, problems)])
-        else:
-            yield finding
+        is_open = finding.caused_by is None and finding.code not in {"NET-PARTITION", "LEDGER-ROUNDS"}
+        is_uncertain = is_open and (finding.code == "POD-LOG" or finding.kind in {"Host", "Ledger"})
+        logs = logs_by_cluster.pop(finding.cluster, []) if is_uncertain else []
+        yield _quote_logs(needs, finding, logs, findings) if logs else finding
 
 
-def _has_uncertain_cause(finding: Finding) -> bool:
-    if finding.caused_by is not None or finding.code in {"NET-PARTITION", "LEDGER-ROUNDS"}:
-        return False
-    return finding.code == "POD-LOG" or finding.kind in {"Host", "Ledger"}
-
-
-def _is_worth_quoting(needs: DependencyGraph, log: Finding, problems: list[Finding]) -> bool:
-    is_contradicted = any(_is_contradicted(needs, log, problem) for problem in problems)
-    return not is_contradicted and not _is_startup_noise(needs.snapshot, log)
-
-
-def _quote_logs(finding: Finding, logs: list[Finding]) -> Finding:
+def _quote_logs(needs: DependencyGraph, root: Finding, logs: list[Finding], findings: Sequence[Finding]) -> Finding:
+    problems = [finding for finding in findings if root.id in {finding.id, finding.caused_by}]
     quoted_pods = 0
     for log in logs:
-        error = quote(find_main_error([line for line in log.evidence if not is_calm(line)]))
-        if error and quoted_pods < _PODS and not is_repeated_in(split_count(error)[0], finding.facts.quotation):
-            finding = extend_cause(finding, f"Pod {log.name} also reports: {error}", error)
+        if any(_is_contradicted(needs, log, problem) for problem in problems) or _is_startup_noise(needs.snapshot, log):
+            continue
+        error = quote(find_main_error(list(filterfalse(is_calm, log.evidence))))
+        if error and quoted_pods < _PODS and not is_repeated_in(split_count(error)[0], root.facts.quotation):
+            root = extend_cause(root, f"Pod {log.name} also reports: {error}", error)
             quoted_pods += 1
-    return finding
+    return root

@@ -9,12 +9,12 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods
-from bevel_tui.diagnosis.finding import lacks_remedy
+from bevel_tui.diagnosis.finding import ClusterItem, lacks_remedy
 from bevel_tui.diagnosis.logs.log_lines import is_complaint, is_probe, mask_numbers
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
-from bevel_tui.diagnosis.object_fields import quote, read_log, read_scope_settings, workload_of
-from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, DependencyNode
+from bevel_tui.diagnosis.object_fields import quote, read_logs, read_scope_settings, workload_of
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -30,11 +30,8 @@ def add_evidence(snapshot: Snapshot, findings: Sequence[Finding]) -> Iterator[Fi
     needs = DependencyGraph(snapshot)
     open_roots = {root.id for root in islice(filter(_is_open_root, findings), _ROOTS)}
     for finding in findings:
-        if finding.id not in open_roots:
-            yield finding
-            continue
         consequences = islice((each for each in findings if each.caused_by == finding.id), _CONSEQUENCES)
-        lines = _collect_lines(needs, (finding, *consequences))
+        lines = _collect_lines(needs, (finding, *consequences)) if finding.id in open_roots else ()
         yield finding.model_copy(update={"evidence": (*finding.evidence, *lines)})
 
 
@@ -60,13 +57,13 @@ def _collect_lines(needs: DependencyGraph, problems: Sequence[Finding]) -> Itera
 
 def _list_pods(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Pod, bool]]:
     """Yield each involved pod once, after its cluster, and with whether it is the pod of a problem itself."""
-    visited_pods: set[DependencyNode] = set()
+    visited_pods: set[ClusterItem] = set()
     for problem in problems:
-        pods = dict(find_involved_pods(needs.snapshot, needs, problem))
+        pods = dict(find_involved_pods(needs, problem))
         own_cluster = needs.snapshot.cluster(problem.cluster)
         own_pod = find_reporting_pod(own_cluster, problem) if own_cluster else None
         if own_pod:
-            pods = {DependencyNode(problem.cluster, "Pod", problem.namespace or "", own_pod.name): own_pod, **pods}
+            pods = {ClusterItem(problem.cluster, "Pod", problem.namespace or "", own_pod.name): own_pod, **pods}
         for dependency, pod in pods.items():
             cluster = needs.snapshot.cluster(dependency.cluster)
             if cluster is not None and dependency not in visited_pods:
@@ -76,18 +73,14 @@ def _list_pods(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[
 
 def _select_lines(cluster: ClusterSnapshot, pod: Pod, known_lines: set[str], *, is_own: bool) -> Iterator[str]:
     """Yield the last complaints in each log of a pod that are not known yet. Of a failing pod, any last lines count."""
-    for container in pod.all_statuses:
-        log = read_log(cluster, pod, container.name)
+    for container, log in read_logs(cluster, pod).items():
         lines = {mask_numbers(line): line for line in map(quote, log) if line and not is_probe(line)}
-        new_lines = [
-            line
-            for shape, line in lines.items()
-            if shape not in known_lines and not is_about_other_namespace(cluster, line)
-        ]
+        new_lines = [line for shape, line in lines.items() if shape not in known_lines]
+        new_lines = [line for line in new_lines if not is_about_other_namespace(cluster, line)]
         complaints = list(filter(is_complaint, new_lines))
         for line in (complaints or (new_lines if is_own else []))[-_LINES:]:
             known_lines.add(mask_numbers(line))
-            yield f"{pod.name}/{container.name}: {line}"
+            yield f"{pod.name}/{container}: {line}"
 
 
 def _describe_settings(cluster: ClusterSnapshot, pod: Pod) -> Iterator[str]:

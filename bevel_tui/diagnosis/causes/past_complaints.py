@@ -1,17 +1,24 @@
-"""Drop the findings about log lines that present answers disprove. A log keeps its errors for minutes after a repair."""
+"""A log line only explains a link that is broken now, and only if it is newer than the last proof that this link has worked.
+
+Programs log errors while they start, and a log keeps its errors for minutes after a repair. A line with a known meaning names its
+link. Any other line may be about any link of its pod, so each proof for this pod counts.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from math import inf
 
 from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
-from bevel_tui.diagnosis.logs.log_lines import find_age
+from bevel_tui.diagnosis.logs.log_lines import OLDEST, find_age
 from bevel_tui.diagnosis.object_fields import age
-from bevel_tui.platforms.common.block_lag import LATENESS
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.reachability.ledger_judge import LATENESS
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: the id of the check that tests the same thing, by the code of a finding
@@ -20,49 +27,67 @@ _CHECKS = {"CERT-ADDRESS": "tls-handshake", "POD-RESOLVE": "dns-resolves", "LEDG
 _BEFORE_CHECKS, _BEFORE_ANSWERS = 30.0, 60.0
 
 
+def find_past_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozenset[tuple[str, str]]:
+    """The lines that pods of networks have logged before their last proof, each after the name of its pod."""
+    past_lines: set[tuple[str, str]] = set()
+    for key, log in cluster.logs.items():
+        namespace, name, _ = key.split("/")
+        pod = cluster.find("Pod", namespace, name)
+        for network in snapshot.networks:
+            if pod and namespace in {"kube-system", *network.namespaces.get(cluster.cluster, ())}:
+                proof_age = _measure_last_proof(judge_health(snapshot, network), cluster, pod)
+                past_lines.update((name, line) for line in _list_older_lines(log, proof_age, cluster.now))
+                break
+    return frozenset(past_lines)
+
+
+def _measure_last_proof(health: Health, cluster: ClusterSnapshot, pod: Pod) -> float:
+    """The seconds since the last block of a chain that has stopped, since the readiness of a node that answers, or since its answer
+    if only the links of other nodes are broken. Infinite without a proof."""
+    ages = [inf]
+    if health.lacks_consensus:
+        all_figures = (figures for state in health.nodes for figures in state.figures)
+        ages += (figures.block_age + LATENESS for figures in all_figures if figures.block_age is not None)
+    for state in health.nodes:
+        if (state.node.namespace, state.pod) == (pod.namespace, pod.name) and state.has_answered:
+            ages.append(age(cluster, pod.condition("Ready").changed_at))
+            if _is_beside_fault(health, state):
+                ages.append(_BEFORE_ANSWERS)
+    return min(ages)
+
+
+def _is_beside_fault(health: Health, state: NodeState) -> bool:
+    ends = {end.node for broken in health.broken_links for end in (broken.state, *broken.far_ends)}
+    return bool(ends) and state.node not in ends and not (health.stopped or health.is_split)
+
+
+def _list_older_lines(log: Sequence[str], seconds: float, now: float) -> Sequence[str]:
+    """The beginning of a log, up to its first entry within `seconds`. Lines without a time belong to the entry beside them."""
+    has_older_entry = False
+    for number, line in enumerate(log):
+        if (line_age := find_age(line, now)) is None:
+            continue
+        if not seconds < line_age < OLDEST:
+            return log[:number] if has_older_entry else ()
+        has_older_entry = True
+    return log if has_older_entry else ()
+
+
 def is_past_complaint(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether a finding rests on the log of a ready pod, and the checks or the nodes show that its problem is over."""
+    """Whether a finding rests on a known line of a ready pod, and the checks or the nodes show that its link works."""
     cluster = snapshot.cluster(finding.cluster)
-    if not finding.facts.is_from_ready_pod or cluster is None:
+    if not finding.facts.is_from_ready_pod or cluster is None or finding.code == "POD-LOG":
         return False
+    line_age = find_age(finding.evidence[0], cluster.now)
     if finding.code in _CHECKS:
-        return _has_passed_checks(snapshot, finding, find_age(finding.evidence[0], cluster.now))
+        return _has_passed_checks(snapshot, finding, line_age)
     network = next((network for network in snapshot.networks if belongs_to(network, finding)), None)
     if network is None:
         return False
     health = judge_health(snapshot, network)
-    if finding.code == "POD-LOG":
-        return _precedes_halt(finding, health, cluster.now) or _precedes_readiness(finding, health, cluster)
     if finding.code.endswith("-LEADER"):  # a node logs the refusal during an election, but not the end of that election
-        return _has_leader(health)
-    ages = [find_age(line, cluster.now) or 0.0 for line in finding.evidence]
-    return finding.code == "POD-CONNECT" and min(ages, default=0.0) > _BEFORE_ANSWERS and _has_working_nodes(health)
-
-
-def _precedes_halt(finding: Finding, health: Health, now: float) -> bool:
-    """Whether a chain that has stopped still made blocks after all the lines of a finding."""
-    all_figures = (figures for state in health.nodes for figures in state.figures)
-    halt_ages = [figures.block_age for figures in all_figures if figures.block_age is not None]
-    return health.lacks_consensus and _find_newest_age(finding, now) > min(halt_ages, default=inf) + LATENESS
-
-
-def _precedes_readiness(finding: Finding, health: Health, cluster: ClusterSnapshot) -> bool:
-    """Whether a node that answers has logged all the lines of a finding before it became ready."""
-    pod = cluster.find("Pod", finding.namespace, finding.name)
-    if pod is None or not any(state.pod == pod.name and state.has_answered for state in health.nodes):
-        return False
-    ready_for = age(cluster, pod.condition("Ready").changed_at)
-    return _find_newest_age(finding, cluster.now) > ready_for
-
-
-def _find_newest_age(finding: Finding, now: float) -> float:
-    """Seconds since the last line of a finding that has a time. 0 if none has."""
-    return min((seconds for line in finding.evidence if (seconds := find_age(line, now)) is not None), default=0.0)
-
-
-def _has_leader(health: Health) -> bool:
-    answers = {figures.has_leader for state in health.nodes for figures in state.figures}
-    return True in answers and False not in answers
+        return {figures.has_leader for state in health.nodes for figures in state.figures} - {None} == {True}
+    return finding.code == "POD-CONNECT" and (line_age or 0.0) > _BEFORE_ANSWERS and _has_working_nodes(health)
 
 
 def _has_working_nodes(health: Health) -> bool:
@@ -71,13 +96,11 @@ def _has_working_nodes(health: Health) -> bool:
 
 
 def _has_passed_checks(snapshot: Snapshot, finding: Finding, line_age: float | None) -> bool:
-    if line_age is not None and line_age < _BEFORE_CHECKS:
-        return False
+    is_older = finding.code == "CERT-ADDRESS" if line_age is None else line_age >= _BEFORE_CHECKS
     # pods may use other name servers than this machine, and some nodes only resolve names when they start
     if finding.code == "POD-RESOLVE" and any(result.status == "failed" for result in snapshot.checks):
         return False
     results = [result for result in snapshot.checks if result.id == _CHECKS[finding.code]]
     if finding.code != "LEDGER-GENESIS":
         results = [result for result in results if f"Host//{split_target(result.target)[0]}" in finding.blames]
-    is_known_to_be_older = line_age is not None or finding.code == "CERT-ADDRESS"
-    return is_known_to_be_older and bool(results) and all(result.status == "ok" for result in results)
+    return is_older and {result.status for result in results} == {"ok"}

@@ -20,18 +20,14 @@ from bevel_tui.diagnosis.causes.past_complaints import is_past_complaint
 from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
-from bevel_tui.diagnosis.finding import get_advice, lacks_remedy, replace_remedy
+from bevel_tui.diagnosis.finding import ClusterItem, get_advice, lacks_remedy, replace_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
-from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
 from bevel_tui.diagnosis.rules.dependencies import (
     DependencyGraph,
-    DependencyNode,
     list_blamed_nodes,
-    list_data_sources,
     locate_finding,
-    parse_key,
 )
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_unreached_pod
@@ -101,7 +97,7 @@ class _CauseSearch:
         self._ranked = sorted(findings.values(), key=lambda f: (rank_as_cause(f.code), GRAVITY[f.severity], f.id))
         self._has_last_resort = any(finding.code in LAST_RESORT for finding in self._ranked)
         self._ledgers = [LedgerCauses(needs, network, findings, self._find_root) for network in needs.snapshot.networks]
-        self._by_subject: dict[DependencyNode, list[Finding]] = {}
+        self._by_subject: dict[ClusterItem, list[Finding]] = {}
         for finding in self._ranked:
             if finding.code not in _OF_NETWORKS and not is_unreached_pod(finding):
                 for subject in (locate_finding(finding), *list_blamed_nodes(finding)):
@@ -168,9 +164,8 @@ class _CauseSearch:
 
     def _repeats_other_finding(self, finding: Finding) -> bool:
         """Whether a finding with the cluster's own message repeats the finding of a specific rule."""
-        return finding.id in self.causes or any(
-            f.code not in UNNAMED for f in self._by_subject[locate_finding(finding)]
-        )
+        neighbours = self._by_subject[locate_finding(finding)]
+        return finding.id in self.causes or any(neighbour.code not in UNNAMED for neighbour in neighbours)
 
     def _list_nearest(self, finding: Finding) -> Iterator[Finding]:
         """The candidates among the objects: clear problems, changes on a broken link, and last the logs and guesses."""
@@ -226,14 +221,13 @@ def _may_have_last_resort(finding: Finding) -> bool:
     return finding.kind in _EXPLAINED or finding.code == "NODE-UNINIT" or names_server
 
 
-def _walk_dependencies(needs: DependencyGraph, finding: Finding) -> Iterator[DependencyNode]:
+def _walk_dependencies(needs: DependencyGraph, finding: Finding) -> Iterator[ClusterItem]:
     """What a finding's object depends on, the closest first. Other nodes do not cause a wrong genesis block."""
-    here = locate_finding(finding)
     ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in _CUT_OFF
-    first = _possible_causes(finding, here, needs)
+    first = needs.list_nearest(finding)
     if finding.code == "LEDGER-GENESIS":
         first = takewhile(lambda dependency: dependency.kind != "Ledger", first)
-    queue, visited = deque((dependency, 1) for dependency in first), {here}
+    queue, visited = deque((dependency, 1) for dependency in first), {locate_finding(finding)}
     while queue:
         dependency, far = queue.popleft()
         if dependency in visited or (dependency.kind == "Node" and ignores_nodes):
@@ -250,12 +244,11 @@ def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
         return False
     if finding.code in ONLY_AS_CAUSE or finding.code == ROUNDS or is_unreached_pod(finding):
         return True
-    cluster = snapshot.cluster(finding.cluster)
     # a Kustomization belongs to a network, whose releases show no sign of its failure
-    is_program = (
-        is_possible_cause(finding) and BY_CODE[finding.code].group != "cluster" and finding.kind != "Kustomization"
-    )
-    return is_program and cluster is not None and not cluster.covers(finding.namespace)
+    if not is_possible_cause(finding) or BY_CODE[finding.code].group == "cluster" or finding.kind == "Kustomization":
+        return False
+    cluster = snapshot.cluster(finding.cluster)
+    return cluster is not None and not cluster.covers(finding.namespace)
 
 
 def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
@@ -266,9 +259,7 @@ def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
     inherited = dict(findings_by_id)
     for finding in findings_by_id.values():
         cause = findings_by_id.get(finding.caused_by or "")
-        if cause is None or cause.code != "POD-LOG":
-            continue
-        if not lacks_remedy(cause) or lacks_remedy(finding):
+        if cause is None or cause.code != "POD-LOG" or not lacks_remedy(cause) or lacks_remedy(finding):
             continue
         last_clause = split_count(cause.facts.quotation)[0].rpartition(": ")[2]
         if len(last_clause) >= _CLAUSE and last_clause in " ".join((finding.facts.quotation, *finding.evidence)):
@@ -290,11 +281,11 @@ def _raise_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
 
 def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
     """Whether all hosts of the gateway fail alike, or the gateway serves others and this one has a wrong certificate."""
+    serving_clusters = {
+        check.cluster for check in snapshot.checks if (check.id, check.status) == ("tls-handshake", "ok")
+    }
     has_wrong_certificate = finding.facts.check_code in WRONG_CERTIFICATE
-    serves_others = any(
-        (c.id, c.status, c.cluster) == ("tls-handshake", "ok", finding.cluster) for c in snapshot.checks
-    )
-    return has_silent_gateway(snapshot, finding) or (has_wrong_certificate and serves_others)
+    return has_silent_gateway(snapshot, finding) or (has_wrong_certificate and finding.cluster in serving_clusters)
 
 
 def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
@@ -308,8 +299,10 @@ def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
 def _can_explain(needs: DependencyGraph, candidate: Finding, finding: Finding) -> bool:
     """Whether a problem of another object can be the cause. Between two ledgers the cause must have a lower or equal
     layer. A wrong genesis block only affects its own node."""
-    if candidate.code == "API-SLOW":  # it is about this machine's requests, and breaks nothing in the cluster
-        return False
+    if candidate.severity != "error" and BY_CODE[candidate.code].group == "access":
+        return (
+            False  # everything depends on its cluster, but a warning about this machine's access breaks nothing there
+        )
     if {candidate.kind, finding.kind} == {"Ledger"}:
         return rank_as_cause(candidate.code) <= rank_as_cause(finding.code) and candidate.code != "LEDGER-GENESIS"
     if candidate.facts.is_guess and _rules_out_guesses(needs.snapshot, finding):
@@ -328,18 +321,6 @@ def _is_ruled_out(candidate: Finding, finding: Finding) -> bool:
         return True  # the check has read the same log, and knows the remedy
     is_own_pod = candidate.facts.is_from_ready_pod and candidate.namespace == finding.namespace
     return is_own_pod and finding.code in {"SVC-NOEP", "SVC-SELECTOR"}  # a ready pod is an endpoint, whatever it logs
-
-
-def _possible_causes(finding: Finding, here: DependencyNode, needs: DependencyGraph) -> Iterator[DependencyNode]:
-    """The objects that the finding blames, the dependencies of its object, the source of a volume, and the DNS server if a
-    lookup has failed."""
-    for blamed in finding.blames:
-        yield parse_key(finding.cluster, blamed)
-    yield from needs.list_failed_webhooks(finding.cluster, finding.evidence)
-    yield from needs.of(here)
-    yield from list_data_sources(finding.cluster, finding.namespace, finding.evidence)
-    if finding.namespace != "kube-system" and find_failed_lookup(finding):  # the DNS server does not need itself
-        yield from needs.list_name_servers(finding.cluster)
 
 
 def _list_causes_on_paths(needs: DependencyGraph, findings: dict[str, Finding]) -> set[str]:

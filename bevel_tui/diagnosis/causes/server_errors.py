@@ -5,7 +5,6 @@ A webhook is a server of the API server, and a storage driver is one of the kube
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable, Iterator
 
 from bevel_tui.diagnosis.causes.server_lookup import (
@@ -20,9 +19,16 @@ from bevel_tui.diagnosis.causes.server_lookup import (
     list_routed_hosts,
     list_service_pods,
 )
-from bevel_tui.diagnosis.finding import end_sentence, extend_cause, get_advice, kubectl, lacks_remedy, replace_remedy
-from bevel_tui.diagnosis.indexes import group_pairs
+from bevel_tui.diagnosis.finding import (
+    end_sentence,
+    extend_cause,
+    get_advice,
+    kubectl,
+    lacks_remedy,
+    replace_remedy,
+)
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY, has_advice
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import explain_response_flags
 from bevel_tui.diagnosis.logs.log_lines import (
     extract_message,
@@ -40,25 +46,25 @@ from bevel_tui.diagnosis.messages.kubernetes_messages import is_bare_timeout
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
-from bevel_tui.diagnosis.object_fields import identify_object, list_claims, quote, read_log
+from bevel_tui.diagnosis.object_fields import identify_object, list_claims, quote, read_logs
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program, list_program_lines
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import ContainerStatus, KubeService, Pod
+from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: log lines by ``namespace/pod/container``
-LinesByLog = dict[str, list[str]]
+#: a log line, after the key of its log (``namespace/pod/container``)
+LoggedLine = tuple[str, str]
 
 #: codes of clients that do not reach their server
 _UNREACHED = frozenset({"POD-CONNECT", "VLT-NET"})
 #: codes of pods whose volume a storage driver cannot provide
 _VOLUME_FAILURES = frozenset({"MOUNT-FAIL", "POD-ATTACH"})
-_QUOTED_NAME = re.compile(r"['\"\[]([a-z][\w.-]{3,})['\"\]/]", re.IGNORECASE)
+_QUOTED_NAME = LazyRegex(r"(?i)['\"\[]([a-z][\w.-]{3,})['\"\]/]")
 #: seconds before the end of a client, and after it, in which a server's entry may be about its last request
 _BEFORE, _AFTER = 10, 2
 #: the error of a request, which GoQuorum logs at a low level
-_ERROR_FIELD = re.compile(r"\berr(?:or)?=(?!nil|<nil>|null)")
+_ERROR_FIELD = LazyRegex(r"\berr(?:or)?=(?!nil|<nil>|null)")
 
 
 def add_server_errors(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
@@ -84,12 +90,11 @@ def add_server_errors(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
 
 
 def _list_blamed_services(snapshot: ClusterSnapshot, finding: Finding) -> list[KubeService]:
+    services = []
     if lacks_remedy(finding) and not any(map(is_error, finding.evidence)):
         services = list_named_services(snapshot, finding)
     elif snapshot.knows("EndpointSlice") and any(map(states_failed_connection, finding.evidence)):
         services = [service for service in list_named_services(snapshot, finding) if _is_down(snapshot, service)]
-    else:
-        services = []
     if not services:  # the search for a Job's pod reads all pods
         return []
     # a program also logs its own address, and its Service is down because of the program
@@ -107,51 +112,42 @@ def _is_down(snapshot: ClusterSnapshot, service: KubeService) -> bool:
 def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     """Quote an error that a server has logged when the client failed. If the client's message is unknown, an error that the
     server repeats counts too, and one about a name that the client quotes. If the client has only stopped waiting, any counts."""
-    servers = find_servers(snapshot, finding)
-    simultaneous = _select_simultaneous_errors(snapshot, find_reporting_pod(snapshot, finding), servers)
-    if simultaneous or not _lacks_reason(finding):
+    servers, end_times = find_servers(snapshot, finding), list(_list_end_times(find_reporting_pod(snapshot, finding)))
+    simultaneous = _select_lines(snapshot, servers, lambda line: _is_error_at(line, end_times))
+    if simultaneous or not (lacks_remedy(finding) or finding.code == "VLT-DENY"):  # Vault gives no reason for a denial
         return _add_error(finding, simultaneous, "At the same time, {pod} logged")
-    if refusals := _select_gateway_refusals(snapshot, finding):
+    # a gateway also logs the errors of other routes, so a line must name a host of the client
+    hosts, gateways = list_routed_hosts(snapshot, finding), find_gateways(snapshot, finding)
+    if refusals := _select_lines(snapshot, gateways, lambda line: is_complaint(line) and _has_any(line, hosts)):
         return _add_error(finding, refusals)
     quoted_names = _QUOTED_NAME.findall(finding.facts.quotation)
-
-    def has_quoted_name(line: str) -> bool:
-        return any(quoted_name in line for quoted_name in quoted_names) and is_error(line)
-
-    choices = [has_quoted_name, _is_repeated_complaint]
-    if has_given_up(finding):
-        choices.append(is_complaint)
-    for is_wanted in choices:
+    choices: list[Callable[[str], bool]] = [
+        lambda line: _has_any(line, quoted_names) and is_error(line),
+        lambda line: split_count(line)[1] > 1 and is_complaint(line),
+    ]
+    for is_wanted in (*choices, is_complaint) if has_given_up(finding) else choices:
         explained = _add_error(finding, _select_lines(snapshot, servers, is_wanted))
         if explained is not finding:
             return explained
     return finding
 
 
-def _select_simultaneous_errors(snapshot: ClusterSnapshot, client: Pod, servers: list[Pod]) -> LinesByLog:
-    end_times = [time for container in client.all_statuses if (time := _find_end_time(container))]
-
-    def is_simultaneous(line: str) -> bool:
-        if not any(_is_logged_at(line, time) for time in end_times):
-            return False
-        return is_complaint(line) or _ERROR_FIELD.search(line) is not None
-
-    return _select_lines(snapshot, servers, is_simultaneous)
+def _has_any(line: str, names: Iterable[str]) -> bool:
+    return any(name in line for name in names)
 
 
-def _select_gateway_refusals(snapshot: ClusterSnapshot, finding: Finding) -> LinesByLog:
-    """A gateway also logs the errors of other routes, so a line must name a host of the client."""
-    hosts, gateways = list_routed_hosts(snapshot, finding), find_gateways(snapshot, finding)
-    return _select_lines(snapshot, gateways, lambda line: is_complaint(line) and any(host in line for host in hosts))
+def _list_end_times(pod: Pod) -> Iterator[float]:
+    """The times at which the containers have last failed, in seconds since the epoch."""
+    for container in pod.all_statuses:
+        end = container.terminated if container.terminated.exit_code else container.last_terminated
+        if end.exit_code and end.finished_at:
+            yield end.finished_at
 
 
-def _lacks_reason(finding: Finding) -> bool:
-    """Whether a client's message does not say why it has failed. Vault gives the same answer to all that it denies."""
-    return lacks_remedy(finding) or finding.code == "VLT-DENY"
-
-
-def _is_repeated_complaint(line: str) -> bool:
-    return split_count(line)[1] > 1 and is_complaint(line)
+def _is_error_at(line: str, times: list[float]) -> bool:
+    ages = (find_age(line, time + _AFTER) for time in times)
+    is_simultaneous = any(seconds is not None and seconds <= _BEFORE + _AFTER for seconds in ages)
+    return is_simultaneous and (is_complaint(line) or _ERROR_FIELD.search(line) is not None)
 
 
 def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
@@ -169,23 +165,18 @@ def _add_mentioned_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding
     """Quote an error of the server about which a running pod complains."""
     pod = snapshot.find("Pod", finding.namespace, finding.name) or Pod()
     servers = find_mentioned_servers(snapshot, pod, finding.evidence)
-    return _add_error(finding, _select_lines(snapshot, servers, _is_lasting_complaint))
+    errors = _select_lines(snapshot, servers, lambda line: is_complaint(line) and not is_single_warning(line))
+    return _add_error(finding, errors)
 
 
-def _is_lasting_complaint(line: str) -> bool:
-    return is_complaint(line) and not is_single_warning(line)
-
-
-def _select_lines(snapshot: ClusterSnapshot, pods: list[Pod], is_wanted: Callable[[str], bool]) -> LinesByLog:
-    """The wanted lines in the logs of pods. Logs without such lines are left out."""
-    lines_by_log: LinesByLog = {}
+def _select_lines(snapshot: ClusterSnapshot, pods: list[Pod], is_wanted: Callable[[str], bool]) -> list[LoggedLine]:
+    lines = []
     for pod in pods:
-        for container in pod.all_statuses:
-            lines = [line for line in read_log(snapshot, pod, container.name) if is_wanted(line) and not is_probe(line)]
-            lines = [line for line in lines if not is_about_other_namespace(snapshot, line)]
-            if lines:
-                lines_by_log[f"{pod.namespace}/{pod.name}/{container.name}"] = lines
-    return lines_by_log
+        for container, log in read_logs(snapshot, pod).items():
+            for line in filter(is_wanted, log):
+                if not is_probe(line) and not is_about_other_namespace(snapshot, line):
+                    lines.append((f"{pod.namespace}/{pod.name}/{container}", line))
+    return lines
 
 
 def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
@@ -197,27 +188,25 @@ def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     if not lacks_remedy(finding) and not any(map(is_bare_timeout, finding.evidence)):
         return finding
     volumes = [volume for claim in list_claims(snapshot, pod) if (volume := claim.spec.text("volumeName"))]
-    lines = list_program_lines(snapshot, program)
-    lines_by_log = group_pairs((key, line) for key, line in lines if any(volume in line for volume in volumes))
+    lines = [(key, line) for key, line in list_program_lines(snapshot, program) if _has_any(line, volumes)]
     # the general advice for a timeout no longer applies if the driver has an error
     unexplained = replace_remedy(finding, NO_REMEDY)
-    explained = _add_error(unexplained, lines_by_log)
+    explained = _add_error(unexplained, lines)
     return finding if explained is unexplained else explained
 
 
 def _add_error(
-    finding: Finding, lines_by_log: LinesByLog, introduction: str = "The log of {pod} may have the reason"
+    finding: Finding, lines: list[LoggedLine], introduction: str = "The log of {pod} may have the reason"
 ) -> Finding:
     """Add the main error of the log with the gravest one. Lines that the finding already has do not count.
 
     A finding without a remedy then refers to this log instead of the client's. So does one with the client's own advice,
     because the client does not know the reason, and one with advice on the network, if the server was reached.
     """
-    new_lines: LinesByLog = {}
-    for log_key, lines in lines_by_log.items():
-        for line in lines:
-            if not is_repeated_in(quote(extract_message(split_count(line)[0])), finding.facts.quotation):
-                new_lines.setdefault(log_key, []).append(line)
+    new_lines: dict[str, list[str]] = {}
+    for log_key, line in lines:
+        if not is_repeated_in(quote(extract_message(split_count(line)[0])), finding.facts.quotation):
+            new_lines.setdefault(log_key, []).append(line)
     if not new_lines:
         return finding
     log_key = min(new_lines, key=lambda each: min(map(read_level, new_lines[each])))
@@ -234,13 +223,3 @@ def _add_error(
         return extended
     remedy = NO_REMEDY + f" Check the lines around this error in the log of {pod_name}."
     return replace_remedy(extended, remedy, kubectl(pod_namespace, f"logs {pod_name} -c {container} --tail=100"))
-
-
-def _find_end_time(container: ContainerStatus) -> float | None:
-    """The time at which a container has last failed, in seconds since the epoch."""
-    return next((end.finished_at for end in (container.terminated, container.last_terminated) if end.exit_code), None)
-
-
-def _is_logged_at(line: str, time: float) -> bool:
-    seconds = find_age(line, time + _AFTER)
-    return seconds is not None and seconds <= _BEFORE + _AFTER

@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from functools import lru_cache
+from itertools import chain
 
 from bevel_tui.diagnosis.finding import lacks_remedy
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import is_complaint, without_usage
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
-from bevel_tui.diagnosis.object_fields import find_service_pods, has_balancer_address, read_log
+from bevel_tui.diagnosis.object_fields import find_service_pods, has_balancer_address, list_objects, read_logs
 from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST, find_service
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services, list_route_hosts
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.objects import KubeService, Object, Pod
+from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: codes of findings whose evidence is the end of a client's log
@@ -23,15 +24,15 @@ _CLIENT_FAILURES = frozenset(
     {"FAB-BLOCK", "FAB-POLICY", "JOB-BACKOFF", "POD-CRASH", "POD-INIT", "POD-STALLED", "VLT-DENY"}
 )
 #: the API server is the client of webhooks [apiserver: NewCallWebhookError]
-_WEBHOOK_CALL = re.compile(r"\bcall(?:ing)? webhook\b")
+_WEBHOOK_CALL = LazyRegex(r"\bcall(?:ing)? webhook\b")
 #: a host with a port, or in a URL
-_SERVER = re.compile(r"(?<=://)\w[\w.-]*|(?<![\w.-])(?:[a-z][\w.-]*|\d+(?:\.\d+){3})(?=(?::| port )\d{2,5}\b)")
-_PORT_OR_URL = re.compile(r"://| port \d|(?<!\d\d):\d\d|\.\d+:\d\d|[a-z]\d+:\d\d")
-_GIVING_UP = re.compile(
+_SERVER = LazyRegex(r"(?<=://)\w[\w.-]*|(?<![\w.-])(?:[a-z][\w.-]*|\d+(?:\.\d+){3})(?=(?::| port )\d{2,5}\b)")
+_PORT_OR_URL = LazyRegex(r"://| port \d|(?<!\d\d):\d\d|\.\d+:\d\d|[a-z]\d+:\d\d")
+_GIVING_UP = LazyRegex(
     r"\b(?:after|within) \d+ ?(?:s|seconds|minutes|attempts|blocks)\b|TimeoutException\W*$|timed out waiting for"
 )
-_DATABASE = re.compile(r"couchdb|mariadb|mongo|mysql|postgres")
-_WORD = re.compile(r"[a-z][a-z0-9-]+")
+_DATABASE = LazyRegex(r"couchdb|mariadb|mongo|mysql|postgres")
+_WORD = LazyRegex(r"[a-z][a-z0-9-]+")
 
 
 def is_failing_client(finding: Finding) -> bool:
@@ -50,7 +51,7 @@ def is_failed_webhook_call(finding: Finding) -> bool:
 
 
 def _list_named_hosts(snapshot: ClusterSnapshot, finding: Finding) -> tuple[str, ...]:
-    lines = (*finding.evidence, *_list_log_lines(snapshot, find_reporting_pod(snapshot, finding)))
+    lines = (*finding.evidence, *chain(*read_logs(snapshot, find_reporting_pod(snapshot, finding)).values()))
     return _extract_hosts(lines)
 
 
@@ -67,18 +68,13 @@ def list_named_services(snapshot: ClusterSnapshot, finding: Finding) -> list[Kub
     return [service for host in hosts if (service := find_service(snapshot, host, finding.namespace))]
 
 
-def _list_routed_services(snapshot: ClusterSnapshot, hosts: Iterable[str]) -> list[KubeService]:
-    return [service for host in hosts for service in _index_routed_services(snapshot).get(host, ())]
-
-
 @cache_in_snapshot
 def _index_routed_services(snapshot: ClusterSnapshot) -> dict[str, list[KubeService]]:
     index: dict[str, list[KubeService]] = {}
-    for kind in ROUTE_KINDS:
-        for route in snapshot.of(kind):
-            services = [snapshot.find("Service", *key.split("/", 1)) for key in list_backend_services(route, kind)]
-            for host in list_route_hosts(route, kind):
-                index.setdefault(host, []).extend(service for service in services if service)
+    for kind, route in list_objects(snapshot, ROUTE_KINDS):
+        services = [snapshot.find("Service", *key.split("/", 1)) for key in list_backend_services(route, kind)]
+        for host in list_route_hosts(route, kind):
+            index.setdefault(host, []).extend(filter(None, services))
     return index
 
 
@@ -86,7 +82,8 @@ def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
     """The ready pods that a failing client names, by their address, their Service or their program. A Job works with the other pods
     in its namespace if it names no host, or has waited in vain and names none of this cluster."""
     hosts = _list_named_hosts(snapshot, finding)
-    services = list_named_services(snapshot, finding) + _list_routed_services(snapshot, hosts)
+    services = list_named_services(snapshot, finding)
+    services += (service for host in hosts for service in _index_routed_services(snapshot).get(host, ()))
     if services:
         return list_ready_pods(snapshot, services)
     client = find_reporting_pod(snapshot, finding)
@@ -99,7 +96,7 @@ def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
 
 def list_routed_hosts(snapshot: ClusterSnapshot, finding: Finding) -> list[str]:
     """The hosts in the log of a failing client for which the cluster's gateway has a route."""
-    return [host for host in _list_named_hosts(snapshot, finding) if _list_routed_services(snapshot, [host])]
+    return [host for host in _list_named_hosts(snapshot, finding) if _index_routed_services(snapshot).get(host)]
 
 
 def find_gateways(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
@@ -118,18 +115,18 @@ def list_other_programs(snapshot: ClusterSnapshot, pod: Pod) -> list[Pod]:
 
 def _find_databases(snapshot: ClusterSnapshot, client: Pod) -> list[Pod]:
     """The ready databases in a client's namespace whose drivers are in its log. Their errors rarely have an address."""
-    products = set(_DATABASE.findall(" ".join(_list_log_lines(snapshot, client)).lower()))
+    products = set(_DATABASE.findall(" ".join(chain(*read_logs(snapshot, client).values())).lower()))
     servers = _list_serving_pods(snapshot, client.namespace) if products else []
     images = ((pod, " ".join(entry.image for entry in pod.all_statuses)) for pod in servers)
     return [pod for pod, image in images if any(product in image for product in products)]
 
 
-def find_mentioned_servers(snapshot: ClusterSnapshot, client: Object, lines: Iterable[str]) -> list[Pod]:
+def find_mentioned_servers(snapshot: ClusterSnapshot, client: Pod, lines: Iterable[str]) -> list[Pod]:
     """The other ready pods behind the Services that a pod mentions in its complaints, by their address or name."""
-    pod, text = Pod(client), " ".join(filter(is_complaint, lines))
+    text = " ".join(filter(is_complaint, lines))
     names = dict.fromkeys((*_SERVER.findall(text), *_WORD.findall(text.lower())))
-    services = [service for each in names if (service := find_service(snapshot, each, pod.namespace))]
-    return [server for server in list_ready_pods(snapshot, services) if server.json is not pod.json]
+    services = [service for each in names if (service := find_service(snapshot, each, client.namespace))]
+    return [server for server in list_ready_pods(snapshot, services) if server.json is not client.json]
 
 
 def list_ready_pods(snapshot: ClusterSnapshot, services: Iterable[KubeService]) -> list[Pod]:
@@ -139,11 +136,6 @@ def list_ready_pods(snapshot: ClusterSnapshot, services: Iterable[KubeService]) 
 def list_service_pods(snapshot: ClusterSnapshot, services: Iterable[KubeService]) -> list[Pod]:
     pods = {(pod.namespace, pod.name): pod for service in services for pod in find_service_pods(snapshot, service)}
     return list(pods.values())
-
-
-def _list_log_lines(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[str]:
-    for container in pod.all_statuses:
-        yield from read_log(snapshot, pod, container.name)
 
 
 @cache_in_snapshot

@@ -6,37 +6,27 @@ several pods are failing in the same way, and only on one node, the problem is a
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import get_advice, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, get_advice, kubectl, locate_cluster
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
-from bevel_tui.diagnosis.object_fields import has_ready_containers, list_mounted_objects
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
+from bevel_tui.diagnosis.object_fields import blame_node, has_ready_containers, list_mounted_objects
+from bevel_tui.diagnosis.rules.dependencies import locate_finding, parse_key
 from bevel_tui.diagnosis.short_findings import split_cause
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Finding, Severity
 from bevel_tui.records.objects import Pod
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
 
-CODE = "SHARED"
 #: minimum number of pods that fail alike: if they share something, and otherwise
 _WITH_SHARE, _WITHOUT_SHARE = 3, 6
-_NUMBERS = re.compile(r"\d+")
+_NUMBERS = LazyRegex(r"\d+")
 
 
-class SharedCause(NamedTuple):
-    """A finding for several root causes."""
-
-    finding: Finding
-    members: list[Finding]
-
-
-class _UsedObject(NamedTuple):
-    kind: str
-    namespace: str | None
-    name: str
+#: a finding, and the root causes for which it stands
+SharedCause = tuple[Finding, list[Finding]]
 
 
 def find_shared_causes(snapshot: Snapshot, roots: Iterable[Finding]) -> Iterator[SharedCause]:
@@ -62,8 +52,7 @@ def _list_silent_gateways(snapshot: Snapshot) -> dict[tuple[str, str], set[str]]
 
 def _group_checks(snapshot: Snapshot) -> dict[tuple[str, str, str], list[CheckResult]]:
     """The checks that have gone through a gateway, by cluster, gateway and id."""
-    endpoints = (endpoint for network in snapshot.networks for endpoint in network.endpoints)
-    gateways = {(endpoint.cluster, endpoint.host): endpoint.gateway for endpoint in endpoints if endpoint.gateway}
+    gateways = {(e.cluster, e.host): e.gateway for network in snapshot.networks for e in network.endpoints if e.gateway}
     groups: dict[tuple[str, str, str], list[CheckResult]] = {}
     for result in snapshot.checks:
         gateway = gateways.get((result.cluster, split_target(result.target)[0]))
@@ -82,77 +71,56 @@ def has_silent_gateway(snapshot: Snapshot, finding: Finding) -> bool:
 
 def _join_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for each gateway behind which no address works, unless one of them has a cause of its own."""
-    for (cluster_name, gateway), all_hosts in _list_silent_gateways(snapshot).items():
+    for (cluster_name, gateway), hosts in _list_silent_gateways(snapshot).items():
         failures = (finding for finding in roots if (finding.cluster, finding.kind) == (cluster_name, "Host"))
-        members = [finding for finding in failures if finding.name.partition(":")[0] in all_hosts]
-        hosts = {finding.name.partition(":")[0] for finding in members}
-        if hosts != all_hosts:
-            continue
-        gateway_namespace, _, service = gateway.partition("/")
-        finding = make_finding(
-            CODE,
-            cluster_name,
-            "Service",
-            service,
-            f"None of the {len(hosts)} addresses behind gateway {gateway} works, although the components are ready.",
-            "Check the gateway's log and settings, and check whether its pods can connect to the components.",
-            command=kubectl(gateway_namespace, "get pods,services"),
-            where=gateway_namespace,
-            evidence=(members[0].cause, *members[0].evidence[:2]),
-            severity=_find_severity(members),
-        )
-        yield SharedCause(finding, members)
+        members = [finding for finding in failures if finding.name.partition(":")[0] in hosts]
+        if hosts == {finding.name.partition(":")[0] for finding in members}:
+            service = parse_key(cluster_name, f"Service/{gateway}")
+            finding = service.report(
+                "SHARED",
+                f"None of the {len(hosts)} addresses behind gateway {gateway} works, although the components are ready.",
+                "Check the gateway's log and settings, and check whether its pods can connect to the components.",
+                command=kubectl(service.namespace, "get pods,services"),
+                evidence=(members[0].cause, *members[0].evidence[:2]),
+                severity=_find_severity(members),
+            )
+            yield finding, members
 
 
 def _join(
-    members: list[Finding], share: _UsedObject, cause: str, evidence: Iterable[str] = (), first_step: str = ""
+    members: list[Finding], share: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
 ) -> SharedCause:
     """Report the members at the object that they share, with the remedy and the command of the first one."""
-    first = members[0]
-    finding = make_finding(
-        CODE,
-        first.cluster,
-        share.kind,
-        share.name,
-        cause,
-        first_step + get_advice(first),
-        where=share.namespace,
-        command=first.command,
-        evidence=evidence,
-        severity=_find_severity(members),
-    )
-    return SharedCause(finding, members)
+    remedy, command, severity = first_step + get_advice(members[0]), members[0].command, _find_severity(members)
+    return share.report("SHARED", cause, remedy, command=command, evidence=evidence, severity=severity), members
 
 
 def _join_routes(roots: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for each IngressClass or TLS Secret because of which several routes fail."""
-    groups: dict[tuple[str, str, _UsedObject], list[Finding]] = {}
+    groups: dict[tuple[str, ClusterItem, str], list[Finding]] = {}
     for finding in roots:
-        if finding.facts.ingress_class:
-            share = _UsedObject("IngressClass", None, finding.facts.ingress_class)
-        elif finding.facts.tls_secret:
-            share = _UsedObject("Secret", finding.namespace, finding.facts.tls_secret)
+        if name := finding.facts.ingress_class:
+            share = ClusterItem(finding.cluster, "IngressClass", "", name)
+            effect = f"Ingresses of class {name} are not served"
+        elif name := finding.facts.tls_secret:
+            share = ClusterItem(finding.cluster, "Secret", finding.namespace or "", name)
+            effect = f"routes fail because of Secret {name}"
         else:
             continue
-        groups.setdefault((finding.cluster, finding.code, share), []).append(finding)
-    for (_, _, share), members in groups.items():
-        if len(members) < 2:
-            continue
-        effect = f"Ingresses of class {share.name} are not served"
-        if share.kind == "Secret":
-            effect = f"routes fail because of Secret {share.name}"
-        yield _join(members, share, f"{len(members)} {effect}. {members[0].cause}", members[0].evidence)
+        groups.setdefault((finding.code, share, effect), []).append(finding)
+    for (_, share, effect), members in groups.items():
+        if len(members) > 1:
+            yield _join(members, share, f"{len(members)} {effect}. {members[0].cause}", members[0].evidence)
 
 
 def _join_deletions(roots: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for the releases that have lost objects, if one command restores them all."""
-    groups = group_pairs((f.command, f) for f in roots if f.code == "HELM-GONE" and f.command)
-    for members in groups.values():
-        if len(members) < _WITH_SHARE:
-            continue
-        first, kinds = members[0], ", ".join(sorted({finding.kind for finding in members}))
-        share = _UsedObject(first.kind, first.namespace, first.name)
-        yield _join(members, share, f"Objects of {len(members)} releases were deleted ({kinds}).")
+    for members in group_pairs((f.command, f) for f in roots if f.code == "HELM-GONE" and f.command).values():
+        if len(members) >= _WITH_SHARE:
+            kinds = ", ".join(sorted({finding.kind for finding in members}))
+            yield _join(
+                members, locate_finding(members[0]), f"Objects of {len(members)} releases were deleted ({kinds})."
+            )
 
 
 def _join_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterator[SharedCause]:
@@ -168,36 +136,32 @@ def _join_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterator[Sh
             cause = f"{summary}, and all use {share.kind} {share.name}. {first.cause}"
             yield _join(members, share, cause, evidence, f"Check {share.kind} {share.name} first. ")
         elif len(members) >= _WITHOUT_SHARE:
-            yield _join(members, _UsedObject("Cluster", None, cluster.cluster), f"{summary}. {first.cause}", evidence)
+            yield _join(members, locate_cluster(cluster.cluster), f"{summary}. {first.cause}", evidence)
 
 
 def _find_severity(findings: Iterable[Finding]) -> Severity:
     return "error" if any(finding.severity == "error" for finding in findings) else "warning"
 
 
-def _find_share(cluster: ClusterSnapshot, members: list[Finding]) -> _UsedObject | None:
+def _find_share(cluster: ClusterSnapshot, members: list[Finding]) -> ClusterItem | None:
     """The object that all of these pods use and no healthy pod uses: their node, or a mounted object."""
     pods = [pod for finding in members if (pod := cluster.find("Pod", finding.namespace, finding.name))]
-    common = _list_used_objects(pods[0]) if pods else []
-    for uses in map(_list_used_objects, pods[1:]):
-        common = [used_object for used_object in common if used_object in uses]
-    if not common:
-        return None
-    healthy = _count_all_uses(cluster) - _count_uses(pods)
-    return next((used_object for used_object in common if used_object not in healthy), None) if healthy else None
+    common = _list_used_keys(pods[0]) if pods else []
+    for uses in map(_list_used_keys, pods[1:]):
+        common = [key for key in common if key in uses]
+    healthy = _count_all_uses(cluster) - _count_uses(pods) if common else None
+    return next((parse_key(cluster.cluster, key) for key in common if healthy and key not in healthy), None)
 
 
 @cache_in_snapshot
-def _count_all_uses(cluster: ClusterSnapshot) -> Counter[_UsedObject]:
+def _count_all_uses(cluster: ClusterSnapshot) -> Counter[str]:
     return _count_uses(cluster.of("Pod"))
 
 
-def _count_uses(pods: Iterable[Pod]) -> Counter[_UsedObject]:
+def _count_uses(pods: Iterable[Pod]) -> Counter[str]:
     ready_pods = (pod for pod in pods if pod.phase == "Running" and not pod.has_ended and has_ready_containers(pod))
-    return Counter(used for pod in ready_pods for used in _list_used_objects(pod))
+    return Counter(key for pod in ready_pods for key in _list_used_keys(pod))
 
 
-def _list_used_objects(pod: Pod) -> list[_UsedObject]:
-    node = pod.pod_spec.node_name
-    mounted = [_UsedObject(kind, pod.namespace, name) for kind, name in list_mounted_objects(pod)]
-    return [_UsedObject("Node", None, node), *mounted] if node else mounted
+def _list_used_keys(pod: Pod) -> list[str]:
+    return [*blame_node(pod), *(object_key(kind, pod.namespace, name) for kind, name in list_mounted_objects(pod))]

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from bevel_tui.diagnosis.check_outcomes import is_unreached_address, is_unreached_backend
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.object_fields import (
     age,
@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.object_fields import (
     has_balancer_address,
     identify_object,
     list_claims,
+    list_objects,
 )
 from bevel_tui.diagnosis.relations.autoscaling import ANSWERING, waits_for_node
 from bevel_tui.diagnosis.relations.awaited_controllers import (
@@ -25,6 +26,7 @@ from bevel_tui.diagnosis.relations.awaited_controllers import (
     describe_workload,
     has_stopped_serving,
 )
+from bevel_tui.diagnosis.rules.dependencies import locate_finding
 from bevel_tui.diagnosis.rules.flux import lacks_reason
 from bevel_tui.diagnosis.rules.scheduling import find_special_scheduler
 from bevel_tui.diagnosis.rules.storage import AWAITED_DRIVER
@@ -41,26 +43,26 @@ _NODE_START = 180.0
 #: programs that serve these routes [emissary: python/ambassador]
 _MAPPINGS, _MAPPING_PROGRAMS = ("Mapping", "TCPMapping"), "ambassador emissary edge stack"
 #: lookups that the name server does not answer [Go: net/dnsclient]
-_SERVER_FAILURE = re.compile(r"server misbehaving|(?:read|write) udp ")
+_SERVER_FAILURE = LazyRegex(r"server misbehaving|(?:read|write) udp ")
 #: connections whose packets are lost, and the codes of findings that quote them
-_NO_ANSWER = re.compile(r"i/o timeout|timed out|no route to host|network is unreachable", re.IGNORECASE)
+_NO_ANSWER = LazyRegex(r"(?i)i/o timeout|timed out|no route to host|network is unreachable")
 #: the last two labels in the address of a check. The names of its peers mostly end with them
-_DOMAIN = re.compile(r"(?:\w+://)?[\w.-]+?(?P<domain>\.[\w-]+\.[a-z]+)(?:[:/]|$)")
+_DOMAIN = LazyRegex(r"(?:\w+://)?[\w.-]+?(?P<domain>\.[\w-]+\.[a-z]+)(?:[:/]|$)")
 #: cainjector writes the caBundle for this webhook
-_UNTRUSTED_WEBHOOK = re.compile(r"webhook\.cert-manager\.io.*signed by unknown authority")
+_UNTRUSTED_WEBHOOK = LazyRegex(r"webhook\.cert-manager\.io.*signed by unknown authority")
 #: words in the errors with which cert-manager fails to store a certificate. They may lack its name
 _STORING_ERROR = "Secret"
 #: a connection that was not made, in the message of any failing container
-_NOT_CONNECTED = re.compile(r"connect timed out|\bETIMEDOUT\b|\bEHOSTUNREACH\b|no route to host", re.IGNORECASE)
+_NOT_CONNECTED = LazyRegex(r"(?i)connect timed out|\bETIMEDOUT\b|\bEHOSTUNREACH\b|no route to host")
 #: client-go: a program does not receive the changes of objects, or cannot become the leader
 _NO_UPDATES, _NO_LEASE = "failed to list", "resource lock"
 #: errors that keep a node's agent from forwarding traffic. kube-proxy applies all of its rules at once, or none
 _STALE_RULES = (_NO_UPDATES, "iptables-restore", "nftables sync failed", "route", "Route", "MTU")
 #: the kubelet does not get a Secret or ConfigMap from the API server
-_UNSYNCED = re.compile(r"failed to sync (?:secret|configmap) cache")
+_UNSYNCED = LazyRegex(r"failed to sync (?:secret|configmap) cache")
 _CONNECTIONS = frozenset({"POD-CONNECT", "POD-RESOLVE", "VLT-NET"})
 #: errors of volumes in which a CSI driver is involved
-_DRIVER_CALL = re.compile(r"rpc error|\bcsi|NodeID|timed out", re.IGNORECASE)
+_DRIVER_CALL = LazyRegex(r"(?i)rpc error|\bcsi|NodeID|timed out")
 #: codes of missing or wrong names, and of pods and nodes without a network
 _NAMES = frozenset({"DNS-RECORD", "DNS-WRONG", "DNS-EXTERNAL"})
 _NETWORKS = frozenset({"POD-SANDBOX", "NODE-NETWORK", "NODE-NOTREADY"})
@@ -109,10 +111,9 @@ def _find_provider_waits(snapshot: ClusterSnapshot) -> Iterator[Wait]:
     """Yield the claims without a volume, and the load balancers without an address."""
     for claim in snapshot.of("PersistentVolumeClaim"):
         if claim.phase == "Pending" and _is_old(snapshot, claim):
-            for event in reversed(events_about(snapshot, claim, "PersistentVolumeClaim")):
-                if match := AWAITED_DRIVER.search(event.message):
-                    yield Wait(identify_object("PersistentVolumeClaim", claim), "driver", match["driver"])
-                    break
+            events = reversed(events_about(snapshot, claim, "PersistentVolumeClaim"))
+            if match := AWAITED_DRIVER.search_lines(event.message for event in events):
+                yield Wait(identify_object("PersistentVolumeClaim", claim), "driver", match["driver"])
     for service in snapshot.of("Service"):
         if service.type == "LoadBalancer" and not has_address(service) and _is_old(snapshot, service):
             yield _wait_for_balancer(service)
@@ -155,8 +156,7 @@ def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, s
     for route in snapshot.of("Ingress"):
         if controller := controllers.get(route.spec.text("ingressClassName")):
             yield "Ingress", route, controller
-    for kind in _MAPPINGS:
-        yield from ((kind, route, _MAPPING_PROGRAMS) for route in snapshot.of(kind))
+    yield from ((kind, route, _MAPPING_PROGRAMS) for kind, route in list_objects(snapshot, _MAPPINGS))
 
 
 def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
@@ -169,7 +169,7 @@ def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) ->
 
 def _find_controller_waits(finding: Finding) -> Iterator[Wait]:
     """Yield the wait that only a finding shows: for a certificate, a name, a release or a network."""
-    key = _finding_key(finding)
+    key = locate_finding(finding).key
     if finding.code == "TLS-MISSING":
         yield Wait(key, "issuer")
     elif any(map(_UNTRUSTED_WEBHOOK.search, finding.evidence)):
@@ -204,7 +204,7 @@ def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) 
                 yield _wait_for_balancer(service)
     if any(finding.code in _NAMES for finding in findings):
         # without an annotated Service, external-dns reads the hosts of routes
-        domain_waits = (Wait(_finding_key(finding), "records") for finding in findings if finding.kind == "Domain")
+        domain_waits = (Wait(f"Domain//{finding.name}", "records") for finding in findings if finding.kind == "Domain")
         yield from _list_record_waits(snapshot) or domain_waits
 
 
@@ -214,17 +214,13 @@ def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Se
     `related` has the objects of cert-manager by kind.
     """
     certificates = map(KubeObject, related.get("Certificate", ()))
-    certificates_by_secret = {
-        object_key("Secret", obj.namespace, obj.spec.text("secretName")): obj for obj in certificates
-    }
+    by_secret = {object_key("Secret", obj.namespace, obj.spec.text("secretName")): obj for obj in certificates}
     requests = [request for request in map(KubeObject, related.get("CertificateRequest", ())) if request.is_ready]
     signed = {object_key(request.owner.kind, request.namespace, request.owner.name) for request in requests}
     for finding in findings:
-        for key in finding.blames if finding.kind == "Pod" else ():
-            certificate = certificates_by_secret.get(key)
-            if certificate is None:
-                continue
-            yield Wait(_finding_key(finding), "issuer", subject=certificate.name)
+        blames = finding.blames if finding.kind == "Pod" else ()
+        for certificate in filter(None, map(by_secret.get, blames)):
+            yield Wait(locate_finding(finding).key, "issuer", subject=certificate.name)
             if identify_object("Certificate", certificate) in signed:
                 yield Wait(identify_object("Certificate", certificate), "issuer", subject=_STORING_ERROR)
 
@@ -252,7 +248,7 @@ def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Itera
     if _has_lost_packets(finding):
         yield from _wait_for_traffic(pod)
     if finding.code == "MOUNT-FAIL" and _UNSYNCED.search(finding.facts.quotation):
-        yield Wait(_finding_key(finding), CONTROL_PLANE, "kube-apiserver", _NO_UPDATES)
+        yield Wait(identify_object("Pod", pod), CONTROL_PLANE, "kube-apiserver", _NO_UPDATES)
     if finding.code in {"MOUNT-FAIL", "POD-ATTACH"} and any(map(_DRIVER_CALL.search, finding.evidence)):
         yield from _find_mount_waits(snapshot, pod)
 
@@ -274,7 +270,3 @@ def _has_lost_packets(finding: Finding) -> bool:
 
 def _is_old(snapshot: ClusterSnapshot, obj: KubeObject) -> bool:
     return age(snapshot, obj.created_at) >= _PATIENCE
-
-
-def _finding_key(finding: Finding) -> str:
-    return object_key(finding.kind, finding.namespace, finding.name)

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 
 #: HAProxy reports that a backend does not answer
-LOST_BACKEND = re.compile(r"has no server available|Server \S+ is DOWN")
+LOST_BACKEND = LazyRegex(r"has no server available|Server \S+ is DOWN")
 #: [Envoy: access logging, RESPONSE_FLAGS]
 _FLAGS = {
     "DC": "the client closed the connection",
@@ -25,7 +25,7 @@ _FLAGS = {
 }
 #: flags that the gateway's settings or the backend cause. Healthy gateways also log clients that leave or ask for unknown hosts
 _SERVER_FLAGS = "|".join(sorted(_FLAGS.keys() - {"DC", "NR"}))
-FAILED_REQUEST = re.compile(rf'" \d{{1,3}} (?P<flags>(?:{_SERVER_FLAGS})(?:,[A-Z]+)*|NR(?= filter_chain_not_found)) ')
+FAILED_REQUEST = LazyRegex(rf'" \d{{1,3}} (?P<flags>(?:{_SERVER_FLAGS})(?:,[A-Z]+)*|NR(?= filter_chain_not_found)) ')
 
 
 def explain_response_flags(message: str) -> str:

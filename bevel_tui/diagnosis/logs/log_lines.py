@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import lru_cache
 from itertools import filterfalse, takewhile
 
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST
 from bevel_tui.records.masking.redaction import PRIVATE_KEY
 
@@ -18,33 +19,32 @@ QUOTED = 5
 TAIL, _KEPT_TAIL = 200, 20
 
 #: ECMA-48: control sequences (colours), operating system commands (titles), two-character escapes
-_ESCAPE = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?|[@-Z\\^_])")
+_ESCAPE = LazyRegex(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?|[@-Z\\^_])")
 #: first lines of usage texts: cobra (peer, osnadmin), Go's flag package, clap (Substrate), argparse
-_USAGE = re.compile(r"\s*(?:usage(?: of \S+)?:|to display full help|for more information(?: try)?\b)", re.IGNORECASE)
+_USAGE = LazyRegex(r"(?i)\s*(?:usage(?: of \S+)?:|to display full help|for more information(?: try)?\b)")
 #: unindented lines that belong to a usage text
-_HEADING = re.compile(r"--?\w|\S[\w -]*:$|Use \"|For more information|Run '|To display full help|\S+ .*--help$")
-_ERROR = re.compile(
-    r"\b(?:error|errors|panic\w*|fatal|critical|alert|emerg|\w*exception|[a-z]+Error(?=[:(]|$)|caused by)\b|"
+_HEADING = LazyRegex(r"--?\w|\S[\w -]*:$|Use \"|For more information|Run '|To display full help|\S+ .*--help$")
+_ERROR = LazyRegex(
+    r"(?i)\b(?:error|errors|panic\w*|fatal|critical|alert|emerg|\w*exception|[a-z]+Error(?=[:(]|$)|caused by)\b|"
     r"\.sh: line \d+: |\b(?:ERR|ERRO|CRIT|FATA|PANI)\b|^[EF]\d{4} |\d [CE] \| |^out of memory|"
-    r"^Kernel pid terminated|^\s+(?:message|reason): '",
-    re.IGNORECASE,
+    r"^Kernel pid terminated|^\s+(?:message|reason): '"
 )
 #: kubectl's answer to a script that asks whether an object is there, as most of Bevel's do before they create it
 #: [corda-certs-gen/templates/job.yaml, besu-genesis/templates/genesis-job-init.yaml]
-_ABSENT = re.compile(r"\s*Error from server \(NotFound\): ")
+_ABSENT = LazyRegex(r"\s*Error from server \(NotFound\): ")
 #: Emissary logs the errors in its configuration as "INFO: error"
-_CALM = re.compile(
+_CALM = LazyRegex(
     r"\b(?:INFO|DEBUG?|TRACE)\b(?!: error )|\blevel=(?:info|debug|trace)\b|\"level\": ?\"(?:info|debug|trace)\""
 )
 #: the field in which a harmless entry may name an error that the program has handled
-_ERROR_FIELD = re.compile(r"\berr(?:or)?=.*")
-_NO_ERROR = re.compile(r"\b(?:no|0|without) errors?\b|\berrors?[=: ]+(?:0|nil|null|none|false)\b", re.IGNORECASE)
+_ERROR_FIELD = LazyRegex(r"\berr(?:or)?=.*")
+_NO_ERROR = LazyRegex(r"(?i)\b(?:no|0|without) errors?\b|\berrors?[=: ]+(?:0|nil|null|none|false)\b")
 #: the beginning of a new log entry, which does not continue the line above
-_ANOTHER = re.compile(
+_ANOTHER = LazyRegex(
     r"\d{4}[-/]|[IWEF]\d{4} |\d\d:\d\d|[\[{+]|\w+=|(?:TRACE|DEBUG|INFO|WARN\w*|ERROR|FATAL)\b|goroutine |[\w.-]+/\S+\("
 )
 #: lines of a stack trace (Java, Go, Node.js, Python, Rust), and traced commands of a shell that only print the next line
-_FRAME = re.compile(
+_FRAME = LazyRegex(
     r"\s*(?:raise [\w.]+(?:\(|$)|throw .*;(?: //.*)?$|Emitted 'error' event on |node:events:\d|"
     r".*\bnew \w*Error\(.*;$|/\S+\.[cm]?js:\d+$|\++ (?:echo|printf) |triggerUncaughtException\(|node:internal/|"
     r"at [\w$.<>/@`]+(?:\[\w+\])?\s*\(|at (?:async )?\S+[:(]\d|at [^()]{1,80} \([\w@./:-]+:\d+:\d+\)(?: \{)?$|"
@@ -55,17 +55,17 @@ _FRAME = re.compile(
     r"(?:github\.com|golang\.org)/[\w./@-]+\.[\w.()*]+$|[\w./*()-]+\.\w+\(\)$|goroutine \d+ \[.*\]:$|created by \S+\.\w+(?: in goroutine \d+)?$)"
 )
 #: errors of a runtime that do not say what the program was doing
-_DEFECT = re.compile(
+_DEFECT = LazyRegex(
     r"(?:nil pointer dereference|unexpected signal during runtime execution|(?:index|bounds) out of range[^a-z]*(?:with \w+ \d+)?|"
     r"Thread blocked|NullPointerException(?:: null)?|NoSuchElementException[\w :]{0,20}|OutOfBoundsException[\w :,-]{0,50}|"
     r"Illegal(?:Argument|State)Exception(?:: [A-Za-z ]{0,40}\.?)?)$"
 )
 #: a frame outside of the language's own library: Java, Go
-_FUNCTION = re.compile(
+_FUNCTION = LazyRegex(
     r"\s*(?:at )?(?:[\w.@-]+/)*(?!java\.|jdk\.|kotlin\.|runtime\.|com\.google\.common\.)(?P<function>[\w$]+\.(?:\(\*?\w+\)\.)?[\w.$<>]+)\("
 )
 #: rulers, brackets, links, and notices that do not describe the error
-_DECORATION = re.compile(
+_DECORATION = LazyRegex(
     r"\s*(?:[*=#{}^⋮-]+\s*$|━+ BACKTRACE|Node\.js v\d|https?://\S+$|support\.anonymous\.an$|Description:$|"
     r"During handling of the above|The above exception was|You can ignore this error|This is a bug\. Please|"
     r".{0,30}[Rr]un with `?RUST_BACKTRACE|"
@@ -73,11 +73,11 @@ _DECORATION = re.compile(
     r"ERROR StatusLogger |WARNING: .*(?:llegal.(?:reflective )?access|consider reporting this))"
 )
 #: the beginning of lines that continue an error: PostgreSQL's own entries, and the body of a failed request [fabric-ca-client]
-_DETAIL = re.compile(r"^\d.*\] (?=DETAIL: |HINT: )|^\{\".*\}: ")
+_DETAIL = LazyRegex(r"^\d.*\] (?=DETAIL: |HINT: )|^\{\".*\}: ")
 #: the time of a log entry. Its hour depends on the program's time zone
-_TIME = re.compile(r"\d\d:(?P<minutes>\d\d):(?P<seconds>\d\d)")
+_TIME = LazyRegex(r"\d\d:(?P<minutes>\d\d):(?P<seconds>\d\d)")
 #: the innermost cause of an exception is the last of these lines
-_CAUSED = re.compile(r"\s*Caused by: ")
+_CAUSED = LazyRegex(r"\s*Caused by: ")
 _TRACEBACK = "Traceback ("
 #: Spring: NestedExceptionUtils.buildMessage
 _NESTED = "nested exception is "
@@ -100,9 +100,8 @@ _MESSAGES = (
     "data",
 )
 #: errors that only repeat that the program has ended
-_ENDED = re.compile(
-    r"\b(?:exit(?:ed)?(?: status| code| with)?|command terminated)\b[^:]*\d+\W*$|\] Aborting$|^npm (?:ERR!|error)",
-    re.IGNORECASE,
+_ENDED = LazyRegex(
+    r"(?i)\b(?:exit(?:ed)?(?: status| code| with)?|command terminated)\b[^:]*\d+\W*$|\] Aborting$|^npm (?:ERR!|error)"
 )
 
 
@@ -114,7 +113,7 @@ def remove_escape_codes(text: str) -> str:
 #: maximum number of characters of a line that is read. The time for some patterns grows with the square of the length
 _LONGEST = 3000
 #: the field in which zap repeats an error with its stack frames
-_VERBOSE = re.compile(r' errorVerbose="(?:[^"\\]|\\.)*+"')
+_VERBOSE = LazyRegex(r' errorVerbose="(?:[^"\\]|\\.)*+"')
 
 
 def shorten_line(line: str, limit: int = _LONGEST) -> str:
@@ -188,15 +187,11 @@ def has_header(line: str) -> bool:
 
 #: levels of log entries, the highest first
 _LEVELS = (
-    re.compile(
-        r"\b(?:panic\w*|fatal|emerg\w*|alert|crit(?:ical)?|FATA|CRIT|PANI)\b|^F\d{4} |\d C \| |^out of memory|^Kernel pid terminated",
-        re.IGNORECASE,
+    LazyRegex(
+        r"(?i)\b(?:panic\w*|fatal|emerg\w*|alert|crit(?:ical)?|FATA|CRIT|PANI)\b|^F\d{4} |\d C \| |^out of memory|^Kernel pid terminated"
     ),
-    re.compile(
-        r"\b(?:error|errors|\w*exception|[a-z]+Error(?=[:(])|ERR|ERRO)\b|\.sh: line \d+: |^E\d{4} |\d E \| ",
-        re.IGNORECASE,
-    ),
-    re.compile(r"\b(?:warn\w*|WRN)\b|^W\d{4} |\d W \| ", re.IGNORECASE),
+    LazyRegex(r"(?i)\b(?:error|errors|\w*exception|[a-z]+Error(?=[:(])|ERR|ERRO)\b|\.sh: line \d+: |^E\d{4} |\d E \| "),
+    LazyRegex(r"(?i)\b(?:warn\w*|WRN)\b|^W\d{4} |\d W \| "),
 )
 #: level of lines without one of these words
 CALM = len(_LEVELS)
@@ -217,30 +212,29 @@ def read_level(line: str) -> int:
 
 
 #: failures in entries without a level, as Substrate writes them
-_FAILURE = re.compile(
-    r"\b(?:unable to|failed(?= to|:| from)|failure|cannot|can't|could not|couldn't|invalid|rejected|denied|"
+_FAILURE = LazyRegex(
+    r"(?i)\b(?:unable to|failed(?= to|:| from)|failure|cannot|can't|could not|couldn't|invalid|rejected|denied|"
     r"mismatch|took too long|equivocation|unrecogni[sz]ed|unknown protocol|does not look like|insufficient|"
-    r"discarding|skipping record|desired change: delete|received wire disconnect|blocked connection)\b|💔",
-    re.IGNORECASE,
+    r"discarding|skipping record|desired change: delete|received wire disconnect|blocked connection)\b|💔"
 )
 
 
 #: warnings that healthy programs log when they start or reload
-_NOTICE = re.compile(
+_NOTICE = LazyRegex(
     r"no configured limit to the number of allowed active|unable to watch \S+ unknown kind|"  # Envoy, Emissary
     r"Sanitizing (?:cache|invalid miner)|has been ignored because|NONE mode will be used|VM warning: ignoring option|"  # geth, Besu, Java
     r"global server state file|missing timeouts for|While not properly invalid|Proxy \S+ stopped|Former worker|going DOWN for maintenance|"  # HAProxy
     r"Neither --kubeconfig nor --master|watch of \S+ ended with|warnings\.go:\d+\] .* is deprecated|"  # client-go
-    r"No files matching import glob|-{20}$|"  # CoreDNS; rulers
-    r"Scout: could not post report|/telemetry\.polkadot\.io/"  # telemetry
+    r"No files matching import glob|no_db_file\} for _replicator|-{20}$|"  # CoreDNS; CouchDB; rulers
+    r"Scout: could not post report|/telemetry\.polkadot\.io/"
 )
-#: what every healthy Besu node logs. Unlike a notice, it is no hint either when nothing else explains a problem
-_ROUTINE = re.compile(
+#: what every healthy Besu node logs, and its count of peers, which `Health` reads itself. Unlike a notice, it is never a hint
+_ROUTINE = LazyRegex(
     r"Forcing (?:price bump|tx-pool-min-gas-price|--bonsai-limit-trie-logs)|Skipping system contract request|"
-    r"Did not find udev library|checking [1-9]\d* peers for usefulness"
+    r"Did not find udev library|checking \d+ peers for usefulness"
 )
 #: the end of a complaint that came several times
-_REPEATED = re.compile(r" \((?P<count>\d+) times\)$")
+_REPEATED = LazyRegex(r" \((?P<count>\d+) times\)$")
 #: number of equal failures in entries of a low level that are a complaint
 _OFTEN = 2
 
@@ -258,12 +252,12 @@ def find_age(line: str, now: float) -> float | None:
 
 
 #: seconds after which a warning has ended. An entry that seems older than the lines that are read has another time zone
-_OVER, _OLDEST = 300.0, 1200.0
+_OVER, OLDEST = 300.0, 1200.0
 
 
 def is_ended_warning(line: str, now: float) -> bool:
     """Whether a result of `select_complaints` is no error, and has not been repeated for some minutes."""
-    return (is_calm(line) or read_level(line) == WARNING) and _OVER < (find_age(line, now) or 0) < _OLDEST
+    return (is_calm(line) or read_level(line) == WARNING) and _OVER < (find_age(line, now) or 0) < OLDEST
 
 
 def is_single_warning(line: str) -> bool:
@@ -286,9 +280,8 @@ def is_complaint(line: str) -> bool:
 
 
 #: connection tests of load balancers and kubelets, which end without a word
-_PROBE = re.compile(
-    r"handshake.*\bEOF\b|connection reset by peer(?!.* upstream)|closed network connection|context canceled|send closeNotify|SSL handshake failure$",
-    re.IGNORECASE,
+_PROBE = LazyRegex(
+    r"(?i)handshake.*\bEOF\b|connection reset by peer(?!.* upstream)|closed network connection|context canceled|send closeNotify|SSL handshake failure$"
 )
 
 
@@ -298,9 +291,7 @@ def is_probe(line: str) -> bool:
 
 
 #: parts of a line that differ each time: hashes, hexadecimal counters (Fabric numbers its entries), durations, other numbers
-_VARIABLE = re.compile(
-    r"0x[0-9a-f]+|\b[0-9a-f]{8,}\b|\b(?=[a-f]*\d)[0-9a-f]{3,}\b|\d+(?:\.\d+)?[mµn]?s\b|\d+", re.IGNORECASE
-)
+_VARIABLE = LazyRegex(r"(?i)0x[0-9a-f]+|\b[0-9a-f]{8,}\b|\b(?=[a-f]*\d)[0-9a-f]{3,}\b|\d+(?:\.\d+)?[mµn]?s\b|\d+")
 #: maximum number of different complaints that are kept of one log
 COMPLAINTS = 8
 
@@ -326,9 +317,9 @@ _REPEATED_ENDING = 40
 
 
 #: fields of an entry on lines of their own [HAProxy's client; hclog]
-_FIELD = re.compile(r"\s*(?:msg|line|err(?:or)?)=")
+_FIELD = LazyRegex(r"\s*(?:msg|line|err(?:or)?)=")
 #: hclog puts a bar before each line of a value
-_MARGIN = re.compile(r"^\s*(?:\| ?(?:\\t)?)?")
+_MARGIN = LazyRegex(r"^\s*(?:\| ?(?:\\t)?)?")
 
 
 def _can_continue(line: str) -> bool:
@@ -384,7 +375,7 @@ def _continue_entry(entry: str, text: str) -> str:
 
 
 #: HAProxy ends its complaints about a backend
-_RECOVERY = re.compile(r"Server (?P<backend>[^\s/]+)/\S+ is UP")
+_RECOVERY = LazyRegex(r"Server (?P<backend>[^\s/]+)/\S+ is UP")
 
 
 def select_complaints(
@@ -449,15 +440,14 @@ def select_harmless_events(lines: Iterable[str]) -> tuple[str, ...]:
 
 
 #: errors that only repeat that a program or a part of it does not start [Spring; picocli; Corda]
-_WRAPPER = re.compile(
-    r"[Ee]rror(?:s|\(s\))? found in configuration|BeanCreationException|during context initialization|ExecutionException: *$|\bfailed to start\b[^:]*$|"
+_WRAPPER = LazyRegex(
+    r"(?i)[Ee]rror(?:s|\(s\))? found in configuration|BeanCreationException|during context initialization|ExecutionException: *$|\bfailed to start\b[^:]*$|"
     r"Could not create the Java Virtual Machine|A fatal exception has occurred|\bfailed to (?:stop|close|shut ?down)\b|"
     r"\balready stopped\b|runtime error: |NullPointerException(?: in \S+)?$|\bClassCastException\b|"
     r"cannot be cast to|use of closed network connection|TLS handshake error from|remote error: tls: |"
     r"after (?:multiple|\d+) retries\.?(?: \w+=\S+)*$|Essential task .{0,40}failed|\b(?:Type|Reference|"
     r"Attribute)Error: |Exception during node startup[ {}]*$|\bshutting down\b[^:]*$|^[^:]*\b(?:check|"
-    r"see) the logs?\b[^:]*$",
-    re.IGNORECASE,
+    r"see) the logs?\b[^:]*$"
 )
 
 
@@ -483,10 +473,9 @@ def is_error(line: str) -> bool:
 
 
 #: last messages that refer to an earlier one, or that may follow from an earlier failed connection
-_CONSEQUENCE = re.compile(
-    r"\b(?:above|previous|earlier) (?:err|log|mess)|\bsee\b|unrecoverable|exiting|terminat|abort|stopp|"
-    r"conn|time(?:d )?out|deadline|dial|reach|unavailable|retr(?:y|ies)|attempts|giving up",
-    re.IGNORECASE,
+_CONSEQUENCE = LazyRegex(
+    r"(?i)\b(?:above|previous|earlier) (?:err|log|mess)|\bsee\b|unrecoverable|exiting|terminat|abort|stopp|"
+    r"conn|time(?:d )?out|deadline|dial|reach|unavailable|retr(?:y|ies)|attempts|giving up"
 )
 #: number of words from which a program's last message can stand alone
 _SENTENCE = 5
@@ -617,7 +606,7 @@ def _continuation_lines(below: list[str]) -> list[str]:
 
 
 #: the last line of a traceback: the class of the exception and its message
-_PYTHON = re.compile(r"(?:\w+\.)*\w*(?:Error|Exception)(?:: |$)|(?:\w+\.)+[A-Z]\w+: ")
+_PYTHON = LazyRegex(r"(?:\w+\.)*\w*(?:Error|Exception)(?:: |$)|(?:\w+\.)+[A-Z]\w+: ")
 
 
 def find_innermost_cause(lines: Iterable[str]) -> str:
@@ -636,12 +625,12 @@ def find_innermost_cause(lines: Iterable[str]) -> str:
 #: first fields of entries in the format key=value
 _FIELDS = ("time=", "ts=", "level=", "msg=", "t=")
 #: message and error of an entry in the format key=value [logrus, zap, slog, klog]
-_PAIRS = re.compile(r'(?:^|\s)(?:msg|err|error|reason)=(?:"((?:[^"\\]|\\.)*)"|(\S+))')
+_PAIRS = LazyRegex(r'(?:^|\s)(?:msg|err|error|reason)=(?:"(?P<quoted>(?:[^"\\]|\\.)*)"|(?P<plain>\S+))')
 #: an entry of klog after its header, if it has no fields that name objects
-_STRUCTURED = re.compile(r'"(?P<message>[^"]+)" err="(?P<error>(?:[^"\\]|\\.)+)"(?: logger="[^"]*")?$')
+_STRUCTURED = LazyRegex(r'"(?P<message>[^"]+)" err="(?P<error>(?:[^"\\]|\\.)+)"(?: logger="[^"]*")?$')
 #: time, level and source at the beginning of entries: klog; geth; Besu; Fabric; Corda; MySQL; Emissary; Calico; CouchDB; Tessera;
 #: zap; Indy; Envoy; HAProxy; others begin with the time
-_HEADERS = re.compile(
+_HEADERS = LazyRegex(
     r"[IEWF]\d{4} [\d:.]+\s+\d+ [\w.-]+:\d+\] "
     r"|(?:DEBUG|INFO|ERROR|WARN|FATAL|CRIT) ?\[[\d|:.-]+\] "
     r"|[\d-]+ [\d:.+-]+ \| (?:[^|]+ \| )?[A-Z]+ +\| [^|]+ \| "
@@ -660,15 +649,15 @@ _HEADERS = re.compile(
     r"|\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+(?:Z|[+-]\d\d:?\d\d)? +(?:UTC \[\d+\] )?(?:[CEWI] \| )?"
 )
 #: identifiers that client-go, Corda and Karpenter add to a message. They would displace it in a quotation
-_CONTEXT = re.compile(
+_CONTEXT = LazyRegex(
     r"Event\(v1\.ObjectReference\{[^{}]*\}\): | \[errorCode=[^\]]*\]| \{(?:fiber-id|flow-id|actor_id|"
     r"invocation_id)=[^{}]*\}| \{\}$|\t\{\"commit\": (?!.*\"error\": ).*\}$"
 )
 
 
 #: a JSON body in a quoted text, and its fields with messages
-_QUOTED_BODY = re.compile(r'"\{\\+".*\}"')
-_BODY_MESSAGE = re.compile(r'"message\\+": ?\\+"(.+?)\\+"[,}]', re.IGNORECASE)
+_QUOTED_BODY = LazyRegex(r'"\{\\+".*\}"')
+_BODY_MESSAGE = LazyRegex(r'(?i)"message\\+": ?\\+"(.+?)\\+"[,}]')
 
 
 def _shorten_quoted_body(text: str) -> str:
@@ -686,7 +675,10 @@ def extract_message(line: str) -> str:
     if repeated := _REPEATED.search(line):
         return extract_message(line[: repeated.start()]) + repeated[0]
     if line.startswith(_FIELDS):
-        parts = [_shorten_quoted_body(_unescape_value(quoted or plain)) for quoted, plain in _PAIRS.findall(line)]
+        parts = [
+            _shorten_quoted_body(_unescape_value(pair["quoted"] or pair["plain"] or ""))
+            for pair in _PAIRS.finditer(line)
+        ]
         return ": ".join(dict.fromkeys(parts)) if parts else line
     header = _HEADERS.match(line := _CONTEXT.sub("", line))
     line = line[header.end() :] if header and header.end() < len(line) else line

@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.records.problem import Problem
@@ -37,20 +38,19 @@ def _read_refusals() -> tuple[AdmissionRefusal, ...]:
 
 
 #: reasons of a policy that could not be evaluated, and says nothing about the pod
-_BROKEN_POLICY = re.compile(
-    r"(?:failed|unable) to (?!verify)|.*\bdial tcp |error \w+ing |compilation error|expression .* resulted in error|internal error",
-    re.IGNORECASE,
+_BROKEN_POLICY = LazyRegex(
+    r"(?i)(?:failed|unable) to (?!verify)|.*\bdial tcp |error \w+ing |compilation error|expression .* resulted in error|internal error"
 )
 
 #: violations that the level baseline refuses too [pod-security-admission/policy]
-_BEYOND_BASELINE = re.compile(
+_BEYOND_BASELINE = LazyRegex(
     r'"baseline:|hostPath|host namespaces|hostPort|hostProcess|privileged \(|procMount|forbidden (?:sysctls|AppArmor)|seLinuxOptions'
     r'|"Unconfined"|must not include (?:"\w+", )*"(?!(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE'
     r'|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)")'
 )
 
 #: containers that service meshes and other injectors add to a pod
-_INJECTED = re.compile(
+_INJECTED = LazyRegex(
     r"\b(?:istio-(?:proxy|init|validation)|linkerd-(?:proxy|init)|kuma-(?:sidecar|init)|consul-dataplane|daprd|vault-agent(?:-init)?)(?![\w-])"
 )
 
@@ -158,7 +158,7 @@ def _advise_on_denial(parts: dict[str, str], reason: str) -> str:
 
 
 #: plugin/pkg/admission/resourcequota: "exceeded quota: Q, requested: pods=1, used: pods=4, limited: pods=4"
-_EXCEEDED = re.compile(r"exceeded quota: (?P<quota>[^,]+), requested: (?P<requested>.+), used: (?P<used>.+), limited: ")
+_EXCEEDED = LazyRegex(r"exceeded quota: (?P<quota>[^,]+), requested: (?P<requested>.+), used: (?P<used>.+), limited: ")
 
 
 #: minimum for the number of pods, because the message does not count the pods that wait behind the refused one
@@ -192,10 +192,10 @@ def format_quantity(number: float) -> str:
 
 
 #: plugin/pkg/admission/resourcequota: "failed quota: Q: must specify limits.cpu for: a,b; requests.cpu for: a,b"
-_UNSPECIFIED = re.compile(
+_UNSPECIFIED = LazyRegex(
     r"(?:failed quota: (?P<quota>[\w.-]+): )?must specify (?P<needed>[\w.]+(?:,[\w.]+)*)(?P<more>.*)"
 )
-_RESOURCE = re.compile(r"\b(?P<part>requests|limits)\.(?P<resource>[\w.-]+)")
+_RESOURCE = LazyRegex(r"\b(?P<part>requests|limits)\.(?P<resource>[\w.-]+)")
 #: defaults for containers without their own settings. They are enough for the scripts and sidecars of ledger nodes
 _DEFAULTS = {"cpu": ("100m", "1"), "memory": ("256Mi", "2Gi"), "ephemeral-storage": ("256Mi", "4Gi")}
 

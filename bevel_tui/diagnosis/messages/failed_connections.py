@@ -2,39 +2,36 @@
 
 from __future__ import annotations
 
-import re
 from functools import lru_cache
 from typing import Literal, NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.records.findings import Finding
 
 #: TCP has connected, so routes and closed ports are not the cause [Go: net/http]
 SLOW_HANDSHAKE = "TLS handshake timeout"
-LOCAL_ADDRESS = re.compile(r"\b127\.\d+\.\d+\.\d+:\d|\blocalhost(?::| port )\d|\[::1\]:\d", re.IGNORECASE)
-_FAILED = re.compile(
-    r"connection (?:refused|reset|timed out|error)|i/o timeout|timed? ?out|deadline exceeded|no route to host|host is down|unreachable|ECONNREFUSED|"
-    r"ETIMEDOUT|EHOSTUNREACH|(?:failed|unable|cannot|could not) to connect|connect call failed|connection attempt",
-    re.IGNORECASE,
+LOCAL_ADDRESS = LazyRegex(r"(?i)\b127\.\d+\.\d+\.\d+:\d|\blocalhost(?::| port )\d|\[::1\]:\d")
+_FAILED = LazyRegex(
+    r"(?i)connection (?:refused|reset|timed out|error)|i/o timeout|timed? ?out|deadline exceeded|no route to host|host is down|unreachable|ECONNREFUSED|"
+    r"ETIMEDOUT|EHOSTUNREACH|(?:failed|unable|cannot|could not) to connect|connect call failed|connection attempt"
 )
 #: errors of TLS and of other protocols, which need a working connection
-_PROTOCOL_ERROR = re.compile(
-    r"Handshake\w*Exception|\bSSLException\b|\bmalformed HTTP|\bexecution aborted|\bBGP notification|\bgoaway\b|"
-    r"\bunexpected peer|\bhandshake failed: tls:|\bcertificates?\b|\bx509:",
-    re.IGNORECASE,
+_PROTOCOL_ERROR = LazyRegex(
+    r"(?i)Handshake\w*Exception|\bSSLException\b|\bmalformed HTTP|\bexecution aborted|\bBGP notification|\bgoaway\b|"
+    r"\bunexpected peer|\bhandshake failed: tls:|\bcertificates?\b|\bx509:"
 )
-_HTTP_ERROR = re.compile(
-    r"\b(?:status ?(?:code)?|code)\W{1,3}[45]\d\d\b|\bHTTP[ /][\d.]* ?[45]\d\d\b|"
-    r"\b[45]\d\d (?:Bad|Unauth|Forb|Not|Internal|Service)",
-    re.IGNORECASE,
+_HTTP_ERROR = LazyRegex(
+    r"(?i)\b(?:status ?(?:code)?|code)\W{1,3}[45]\d\d\b|\bHTTP[ /][\d.]* ?[45]\d\d\b|"
+    r"\b[45]\d\d (?:Bad|Unauth|Forb|Not|Internal|Service)"
 )
 #: curl; Go; Java; Node.js; glibc and Besu, whose messages have no name
-_FAILED_LOOKUP = re.compile(
+_FAILED_LOOKUP = LazyRegex(
     r"(?:Could not resolve host:|\blookup(?= \S+ on )|UnknownHostException:?|\bEAI_AGAIN|in name resolution|DNS query resolved)"
     r"(?: (?P<host>[\w-]+\.[\w.-]*\w))?"
 )
 #: getaddrinfo(3)
-_NO_NAME_SERVER = re.compile(r"Temporary failure in name resolution|\bEAI_AGAIN\b")
+_NO_NAME_SERVER = LazyRegex(r"Temporary failure in name resolution|\bEAI_AGAIN\b")
 
 
 class FailedLookup(NamedTuple):

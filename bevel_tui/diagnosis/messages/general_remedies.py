@@ -14,80 +14,73 @@ from itertools import chain
 
 from bevel_tui.diagnosis.knowledge.advice import CONNECT, CONNECT_LOCALLY, INSTRUCTION, KEEP_IDENTITY, Advice
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import LOCAL_ADDRESS, states_protocol_error
 from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, states_problem, unify_numbers
 
 #: texts around a message that say who reports it, not what is wrong [apimachinery: api/errors; helm: pkg/action; gRPC]
-_ENVELOPES = re.compile(
+_ENVELOPES = LazyRegex(
     r"""\b[\w.]+ "[^"]*" is (?:forbidden|invalid): (?!User )|\b(?:Upgrade|Release|Rollback) "[^"]*" failed: |"""
     r"""\b(?:INSTALLATION|UPGRADE|ROLLBACK) FAILED: |\badmission webhook "[^"]*" denied the request: |"""
     r"""\brpc error: code = \w+ desc = |\?timeout=\w+"""
 )
 #: keys and identities exist once: the other nodes know a component only by them
-_IDENTITY = re.compile(
-    r"\b(?:private[- ]?key|key ?material|(?:legal|node|signing|validator|network)[- ]?(?:identity|key)|key ?store|"
-    r"wallet(?! item)|authority key)(?:NotFound)?\b|\bKeysNotFound",
-    re.IGNORECASE,
+_IDENTITY = LazyRegex(
+    r"(?i)\b(?:private[- ]?key|key ?material|(?:legal|node|signing|validator|network)[- ]?(?:identity|key)|key ?store|"
+    r"wallet(?! item)|authority key)(?:NotFound)?\b|\bKeysNotFound"
 )
 #: the setting of a key is missing, not the key, or a request names another one; Java's KeyStoreException means an unknown format
-_KEY_SETTING = re.compile(
-    r"pass(?:word|phrase)|--[\w-]*(?:key|identity|wallet)|\b(?:option|flag|argument|propert(?:y|ies)|parameter|"
+_KEY_SETTING = LazyRegex(
+    r"(?i)pass(?:word|phrase)|--[\w-]*(?:key|identity|wallet)|\b(?:option|flag|argument|propert(?:y|ies)|parameter|"
     r"variable)\b|KeyStoreException: \w+ not found|permission denied|recipient key|searching for private key|"
-    r"plugin",
-    re.IGNORECASE,
+    r"plugin"
 )
-_LOST = re.compile(
-    r"KeyNotFound|\b(?:not found|no such|does(?:n't| not) exist|missing|lost|cannot (?:find|load|read)|"
-    r"could not (?:find|load|read)|does not have|no (?:\w+ ){1,3}key|undefined)\b",
-    re.IGNORECASE,
+_LOST = LazyRegex(
+    r"(?i)KeyNotFound|\b(?:not found|no such|does(?:n't| not) exist|missing|lost|cannot (?:find|load|read)|"
+    r"could not (?:find|load|read)|does not have|no (?:\w+ ){1,3}key|undefined)\b"
 )
 
 #: an instruction for the reader. It ends with its sentence, or with the quotation that contains it
-_INSTRUCTION = re.compile(
-    r"(?:^|[.;:!,(]\s+|\) (?=please)|(?<=[\d)])\.)(?P<said>(?:to (?:resolve|fix|solve|correct)\b|please\b|make sure\b|ensure\b|you (?:must|should|need to)\b|"
+_INSTRUCTION = LazyRegex(
+    r"(?i)(?:^|[.;:!,(]\s+|\) (?=please)|(?<=[\d)])\.)(?P<said>(?:to (?:resolve|fix|solve|correct)\b|please\b|make sure\b|ensure\b|"
+    r"you (?:must|should|need to)\b|"
     r"(?:use|set|run|add|remove one|reduce|specify|provide|increase|upgrade|enable|install|configure|update|"
     r"(?:call|pass|change|switch|rename|restart|rerun)(?= ))\b(?! (?:of|is|was|to|for|by|failed)\b))(?:\w\(\w*\)|"
-    r"[^;]){8,240}?)(?=[.;!)](?:\s|$)|[.!]?\\*[\"'][)\]}]|\.\\*\"|\" \w+=|\s\[|$)",
-    re.IGNORECASE,
+    r"[^;]){8,240}?)(?=[.;!)](?:\s|$)|[.!]?\\*[\"'][)\]}]|\.\\*\"|\" \w+=|\s\[|$)"
 )
 #: links, hashes and counts in brackets, which interrupt an instruction
-_ASIDE = re.compile(r" \([^()]*(?:https?://|\d times|\b[0-9A-Fa-f]{32,})[^()]*\)")
+_ASIDE = LazyRegex(r" \([^()]*(?:https?://|\d times|\b[0-9A-Fa-f]{32,})[^()]*\)")
 #: instructions that are cut off, refer to other sources, only guess, or are for the authors of a client
-_ELSEWHERE = re.compile(
-    r"…|\bwas properly\b|\bconsider \w+ing it$|\bvalid \w+ instance\b|https?://|(?:properly|"
+_ELSEWHERE = LazyRegex(
+    r"(?i)…|\bwas properly\b|\bconsider \w+ing it$|\bvalid \w+ instance\b|https?://|(?:properly|"
     r"correctly) (?:configured|set up)$|configured (?:properly|correctly)$|--help|more information|"
     r"correct access rights|has been successfully (?:defined|instantiated)|client token|\bunsure\b|\bthe logs?\b|"
     r"\b(?:see|visit|refer|contact|report|support)\b|^(?:please )?(?:try again|retry|apply your changes)\b|"
-    r"installed correctly|^please (?:double.)?(?:check|verify|review)\b|\bif you(?:'re| are| understand)\b",
-    re.IGNORECASE,
+    r"installed correctly|^please (?:double.)?(?:check|verify|review)\b|\bif you(?:'re| are| understand)\b"
 )
 #: a condition, or the heading of alternatives, after which an instruction may not apply
-_CONDITION = re.compile(r"\bIf [^.;]+, $|(?i:\bpossible (?:solutions|causes|reasons|fixes)\b)")
+_CONDITION = LazyRegex(r"\bIf [^.;]+, $|(?i:\bpossible (?:solutions|causes|reasons|fixes)\b)")
 #: reports of a failure, which begin with a verb but do not instruct
-_REPORT = re.compile(
-    r"\b(?:error|refused|denied|failed|failure|not ready|timed out|exceeded|cannot|could not)\b", re.IGNORECASE
-)
+_REPORT = LazyRegex(r"(?i)\b(?:error|refused|denied|failed|failure|not ready|timed out|exceeded|cannot|could not)\b")
 #: some verbs, most of them only in lower case, also say what a program attempted: "configure interface: no such device", "install retries exhausted"
-_ATTEMPT = re.compile(
+_ATTEMPT = LazyRegex(
     r"(?:set|run|add|increase|upgrade|enable|install|configure|update|verify|(?i:call|pass|change|switch|rename|restart|rerun))\b"
 )
 #: an article, option, function or quoted name after the verb, which the name of an attempt lacks
-_OBJECT = re.compile(r"\w+ (?:(?:the|an?|your|it|that)\b|[-\"'`]|\S+(?:=| to |\w\())")
+_OBJECT = LazyRegex(r"\w+ (?:(?:the|an?|your|it|that)\b|[-\"'`]|\S+(?:=| to |\w\())")
 #: messages about actions that could lose data, or that disable a check for this
-_HARMFUL = re.compile(
-    r"unrecoverable|own risk|GODEBUG|\bWARN\b.*deprecated|\binitial-registration\b|\b(?:re-?)?(?:register|"
+_HARMFUL = LazyRegex(
+    r"(?i)unrecoverable|own risk|GODEBUG|\bWARN\b.*deprecated|\binitial-registration\b|\b(?:re-?)?(?:register|"
     r"enrol\w*|generate)\b.{0,40}\b(?:node|keys?|certificates?|identity|again)\b|data loss|\bwarning\b|--force|"
     r"--purge|\b(?:disable|skip|ignore|bypass|insecure|unsafe|nolock|verify none)\b|"
     r"\b(?:delete|remove|wipe|purge|reset|clear|prune|format)\b(?:\s+\w+){0,3}?\s+(?:data\w*|database|chain\w*|"
-    r"ledgers?|volumes?|claims?|director\w+|folders?|keys?\w*|wallets?|state)\b",
-    re.IGNORECASE,
+    r"ledgers?|volumes?|claims?|director\w+|folders?|keys?\w*|wallets?|state)\b"
 )
 #: instructions to make an identity or a ledger anew
-_ANEW = re.compile(
-    r"\b(?:re-?)?(?:enroll?|register)|\b(?:create|generate|init)\w*keys?\b|\b(?:create|generate|"
+_ANEW = LazyRegex(
+    r"(?i)\b(?:re-?)?(?:enroll?|register)|\b(?:create|generate|init)\w*keys?\b|\b(?:create|generate|"
     r"init\w*)\b.{0,40}\b(?:keys?|certificates?|identity|wallet|key ?store)\b|"
-    r"\bre-?(?:sync|create|init)|purge|removedb|\brm -|from scratch|different data director|\b(?:delete|remove) (?:it|them)\b",
-    re.IGNORECASE,
+    r"\bre-?(?:sync|create|init)|purge|removedb|\brm -|from scratch|different data director|\b(?:delete|remove) (?:it|them)\b"
 )
 
 
@@ -98,13 +91,13 @@ def without_envelopes(message: str) -> str:
 
 
 #: the address or name of another program
-_OTHER_SIDE = re.compile(r"://|\d{1,3}(?:\.\d{1,3}){3}|\w\.[a-z][\w.-]*\w(?::\d|\b)|\w:\d{2,5}\b|\b[Pp]ort \d")
+_OTHER_SIDE = LazyRegex(r"://|\d{1,3}(?:\.\d{1,3}){3}|\w\.[a-z][\w.-]*\w(?::\d|\b)|\w:\d{2,5}\b|\b[Pp]ort \d")
 
 
 #: places in source code, which look like addresses
-_SOURCE_FILE = re.compile(r"\S+\.(?:go|java|kt|py|js|rs|erl)\b(?::\d+)*|\bline:\d+")
+_SOURCE_FILE = LazyRegex(r"\S+\.(?:go|java|kt|py|js|rs|erl)\b(?::\d+)*|\bline:\d+")
 #: locks, processes and queries time out too
-_NETWORK = re.compile(r"conn|dial|://|\b(?:tcp|udp|i/o|route|unreachable|ETIMEDOUT|EHOSTUNREACH)\b", re.IGNORECASE)
+_NETWORK = LazyRegex(r"(?i)conn|dial|://|\b(?:tcp|udp|i/o|route|unreachable|ETIMEDOUT|EHOSTUNREACH)\b")
 
 
 @lru_cache(maxsize=4096)  # many containers fail with the same message

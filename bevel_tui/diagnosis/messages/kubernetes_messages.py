@@ -6,11 +6,10 @@ The texts of events and statuses differ between versions, so each pattern in kno
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
-from bevel_tui.diagnosis.finding import kubectl, make_finding
+from bevel_tui.diagnosis.finding import kubectl, locate
 from bevel_tui.diagnosis.knowledge.advice import (
     CONNECT,
     CONNECT_LOCALLY,
@@ -20,6 +19,7 @@ from bevel_tui.diagnosis.knowledge.advice import (
     Advice,
 )
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, has_unexplained_words
 from bevel_tui.records.findings import Finding
@@ -91,33 +91,32 @@ _UNKNOWN: dict[Subject, _Unknown] = {
 #: stands for a registry whose URL is not in the message
 _UNNAMED_REGISTRY = "REGISTRY"
 #: a plugin does not reach its agent, or lacks a file that the agent writes
-_AGENT_DOWN = re.compile(
-    r"\bdial\b|\bconnect(?:ion|:)|\bEOF\b|deadline|time(?:d )?out|no such file|not (?:ready|running)", re.IGNORECASE
+_AGENT_DOWN = LazyRegex(
+    r"(?i)\bdial\b|\bconnect(?:ion|:)|\bEOF\b|deadline|time(?:d )?out|no such file|not (?:ready|running)"
 )
-_REGISTRY = re.compile(r"https?://([^/\"\s]+)/")
-_RPC = re.compile(
+_REGISTRY = LazyRegex(r"https?://([^/\"\s]+)/")
+_RPC = LazyRegex(
     r"rpc error: code = \w+ desc = |failed to pull and unpack image \"[^\"]+\": |failed to resolve reference \"[^\"]+\": "
 )
 #: the API server prints a rejected structure in full, which would displace the field's name
-_STRUCTURE = re.compile(r"(?<=Invalid value): [\w.\[\]*&]*\{.{100,}\}(?=: )")
+_STRUCTURE = LazyRegex(r"(?<=Invalid value): [\w.\[\]*&]*\{.{100,}\}(?=: )")
 #: numbers of characters up to which a message is quoted whole, and that are quoted of a longer one at least and at most
 _CORE, _SHORTEST, _LONGEST = 400, 90, 520
 #: a clause that states a reason, not only an attempt that has failed, and the number of characters up to which it is kept
-_REASON = re.compile(
-    r"\b(?:not found|does not|is not|no such|invalid|unsupported|unknown|missing|exceed\w+|already)\b", re.IGNORECASE
+_REASON = LazyRegex(
+    r"(?i)\b(?:not found|does not|is not|no such|invalid|unsupported|unknown|missing|exceed\w+|already)\b"
 )
 _CLAUSE = 160
 #: fields with which cloud providers identify a request. They follow the cause, and would displace it
-_REQUEST_IDS = re.compile(
-    r'(?:\\[rn]|[, ])+"?(?:(?:trace|correlation|request)[ _-]?id|timestamp)"?: ?"?[\w:.-]+(?: [\d:]+Z)?"?|Retriable: \w+, RetryAfter: \w+, ',
-    re.IGNORECASE,
+_REQUEST_IDS = LazyRegex(
+    r'(?i)(?:\\[rn]|[, ])+"?(?:(?:trace|correlation|request)[ _-]?id|timestamp)"?: ?"?[\w:.-]+(?: [\d:]+Z)?"?|Retriable: \w+, RetryAfter: \w+, '
 )
 #: AWS has colons within a clause: "User: ROLE is not authorized to perform: ACTION on resource: NAME"
-_CLAUSE_END = re.compile(r"(?<=[^:])(?<!User)(?<!to perform)(?<!on resource): ")
+_CLAUSE_END = LazyRegex(r"(?<=[^:])(?<!User)(?<!to perform)(?<!on resource): ")
 #: the reason for which a tool has ended, after its own words [strerror(3)]
-_ERRNO = re.compile(r"(?<=[.\w?]) (?:\w+: )?[\w ]+ failed: \(\d+\) [A-Z][\w ]+$")
+_ERRNO = LazyRegex(r"(?<=[.\w?]) (?:\w+: )?[\w ]+ failed: \(\d+\) [A-Z][\w ]+$")
 #: the end of a message that only says that its writer has stopped waiting
-_TIMEOUT = re.compile(r"(?:deadline exceeded|timed out(?: waiting for [^:]+)?)\W*$", re.IGNORECASE)
+_TIMEOUT = LazyRegex(r"(?i)(?:deadline exceeded|timed out(?: waiting for [^:]+)?)\W*$")
 
 
 def is_bare_timeout(message: str) -> bool:
@@ -138,7 +137,7 @@ def find_meaning(subject: Subject, message: str) -> tuple[Entry, dict[str, str]]
 
 
 #: a program's synopsis after its error, which has options in brackets
-_USAGE_TEXT = re.compile(r" [Uu]sage: [^:\[]+\[.*")
+_USAGE_TEXT = LazyRegex(r" [Uu]sage: [^:\[]+\[.*")
 
 
 def extract_core_message(message: object) -> str:
@@ -215,16 +214,8 @@ def report_message(
     """Create the finding for a message. Its cause is the clause `effect` and the meaning. The default evidence is the message."""
     problem = explain(subject, message, about)
     cause = f"{effect}: {problem.cause}." if problem.cause else f"{effect}."
-    return make_finding(
-        problem.code,
-        snapshot,
-        _UNKNOWN[subject].kind,
-        about,
-        cause,
-        problem.remedy,
-        command=problem.command,
-        evidence=evidence or (message,),
-        blames=blames,
+    return locate(snapshot, _UNKNOWN[subject].kind, about).report(
+        problem.code, cause, problem.remedy, command=problem.command, evidence=evidence or (message,), blames=blames
     )
 
 

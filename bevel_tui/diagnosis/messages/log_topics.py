@@ -9,13 +9,14 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmless_events
 from bevel_tui.diagnosis.object_fields import has_ready_containers, identify_object
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, NODE_AGENTS, PROGRAMS, Actor, Wait, is_pod_of
 from bevel_tui.records.objects import Object, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-_ROUTE_OR_SERVICE = re.compile(r"\b(?:[Ii]ngress|[Ss]ervice)[:=]? ?\\?['\"]?(?P<namespace>[a-z][a-z0-9-]*)/[a-z]")
+_ROUTE_OR_SERVICE = LazyRegex(r"\b(?:[Ii]ngress|[Ss]ervice)[:=]? ?\\?['\"]?(?P<namespace>[a-z][a-z0-9-]*)/[a-z]")
 
 
 class Topic(NamedTuple):

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from itertools import takewhile
 
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
     CALM,
     WARNING,
@@ -28,7 +29,7 @@ from bevel_tui.diagnosis.messages.match_error_phrases import has_unexplained_wor
 from bevel_tui.diagnosis.object_fields import quote
 
 #: a name, path, address or number, without which a line does not identify an object
-_NAMED = re.compile(r"[\"'`/]|\w:\d|\d{3}|\w\.\w+\.\w")
+_NAMED = LazyRegex(r"[\"'`/]|\w:\d|\d{3}|\w\.\w+\.\w")
 #: maximum number of lines in a message without a level
 _PARAGRAPH = 3
 #: number of characters that a quotation has room for
@@ -36,20 +37,20 @@ _ROOM = 500
 #: maximum number of further complaints that a finding quotes
 _OTHERS = 2
 #: a path, or a name with several parts
-_LONG_NAME = re.compile(r"[a-z][\w-]+(?:[./_][\w-]+?){2,}\b")
+_LONG_NAME = LazyRegex(r"[a-z][\w-]+(?:[./_][\w-]+?){2,}\b")
 #: number of characters up to which a message says no more than its known meaning
 _DETAILS = 45
 #: number of characters below which the innermost cause of an exception needs the exception around it
 _SHORT_CAUSE = 80
 
 #: a sentence that continues on the next line
-_WRAPPED = re.compile(r"[A-Z][^:\n]{40,}[a-z,]\n[a-z]+ ")
+_WRAPPED = LazyRegex(r"[A-Z][^:\n]{40,}[a-z,]\n[a-z]+ ")
 #: the class of an exception, which does not identify an object
-_EXCEPTION = re.compile(r"\b[\w.$]*(?:Exception|Error)\b")
-_LEADING_CLASS = re.compile(r"^[\w.$]+Exception: ")
-_LEADING_ERROR = re.compile(r"[\w.$]+(?:Exception|Error): ")
+_EXCEPTION = LazyRegex(r"\b[\w.$]*(?:Exception|Error)\b")
+_LEADING_CLASS = LazyRegex(r"^[\w.$]+Exception: ")
+_LEADING_ERROR = LazyRegex(r"[\w.$]+(?:Exception|Error): ")
 #: the contents of a block or transaction, which Besu logs after the reason for which it rejects them
-_DUMP = re.compile(r"0x[0-9a-f]{200,}(?: … [0-9a-f]+)?(?: \(\d+ times\))?$")
+_DUMP = LazyRegex(r"0x[0-9a-f]{200,}(?: … [0-9a-f]+)?(?: \(\d+ times\))?$")
 
 
 def find_main_error(lines: Sequence[str]) -> str:

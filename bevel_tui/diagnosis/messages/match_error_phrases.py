@@ -13,6 +13,7 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.records.text.shell import quoted
@@ -73,25 +74,23 @@ def _find_storage_class(complaint: Complaint) -> str:
 
 
 #: keys and certificates are no settings: a wrong one is never corrected by hand
-_KEYS = re.compile(
-    r"\b(?:certificates?|x509|(?:public|private|secret|signing|node)[- ]?keys?|key (?:data|pairs?|file)|key ?store|"
-    r"identit(?:y|ies)|signatures?)\b",
-    re.IGNORECASE,
+_KEYS = LazyRegex(
+    r"(?i)\b(?:certificates?|x509|(?:public|private|secret|signing|node)[- ]?keys?|key (?:data|pairs?|file)|key ?store|"
+    r"identit(?:y|ies)|signatures?)\b"
 )
 #: names of resources of AWS, Azure and Google, whose certificates are selected by a setting
-_OF_CLOUD = re.compile(r"\barn:aws|/subscriptions/|\bprojects/")
+_OF_CLOUD = LazyRegex(r"\barn:aws|/subscriptions/|\bprojects/")
 #: neither are the contents of a ledger
-_LEDGER = re.compile(r"\b(?:blocks?|headers?|transactions?|nonce|state root|votes?)\b", re.IGNORECASE)
+_LEDGER = LazyRegex(r"(?i)\b(?:blocks?|headers?|transactions?|nonce|state root|votes?)\b")
 #: words and names that show that a message is about the input of a program
-_SETTING = re.compile(
-    r"\b(?:conf(?:ig\w*)?|option|flag|argument|property|parameter|variable|setting|directive|annotation|URL)s?\b|\s--[a-z]|(?-i:\b[A-Z]+_[A-Z_]+\b)",
-    re.IGNORECASE,
+_SETTING = LazyRegex(
+    r"(?i)\b(?:conf(?:ig\w*)?|option|flag|argument|property|parameter|variable|setting|directive|annotation|URL)s?\b|\s--[a-z]|(?-i:\b[A-Z]+_[A-Z_]+\b)"
 )
 #: settings that disable a protection, and messages that offer a choice of settings
-_UNSAFE, _CHOICE = re.compile(r"insecure|unsafe", re.IGNORECASE), re.compile(r"\beither\b", re.IGNORECASE)
+_UNSAFE, _CHOICE = LazyRegex(r"(?i)insecure|unsafe"), LazyRegex(r"(?i)\beither\b")
 #: a database has the setting that its client reports, and a failed system call is the cause of the errors after it
-_OTHER_CAUSE = re.compile(r"SQLException: |\bfailed with error \d+; ")
-_CLAUSES = re.compile(r"(?<=[^:\d]): |; | - | -- |\. (?=[A-Z])|, (?:but|because|code=)")
+_OTHER_CAUSE = LazyRegex(r"SQLException: |\bfailed with error \d+; ")
+_CLAUSES = LazyRegex(r"(?<=[^:\d]): |; | - | -- |\. (?=[A-Z])|, (?:but|because|code=)")
 
 
 def derive_option(complaint: Complaint) -> Remedy | None:
@@ -124,7 +123,7 @@ def derive_from_statement(complaint: Complaint) -> Remedy | None:
 
 
 #: numbers that are neither status codes nor parts of words. They differ between pods
-_NUMBER = re.compile(r"(?<![\w.])(?![45]\d\d\b)\d+(?:\.\d+)*")
+_NUMBER = LazyRegex(r"(?<![\w.])(?![45]\d\d\b)\d+(?:\.\d+)*")
 
 
 def unify_numbers(text: str) -> str:
@@ -156,13 +155,12 @@ def _is_explained_symptom(statement: Entry, message: str) -> bool:
 
 
 #: a clause that states a problem of its own
-_PROBLEM = re.compile(
-    r"\b(?:no|not|cannot|\w+n't|invalid|unknown|unsupported|missing|denied|refused|exceeded|expired|too|timeout|timed out|mismatch|"
-    r"only|must|already|disabled|deleted|suspended|rejected|unexpected|malformed|different|loop|required|full)\b",
-    re.IGNORECASE,
+_PROBLEM = LazyRegex(
+    r"(?i)\b(?:no|not|cannot|\w+n't|invalid|unknown|unsupported|missing|denied|refused|exceeded|expired|too|timeout|timed out|mismatch|"
+    r"only|must|already|disabled|deleted|suspended|rejected|unexpected|malformed|different|loop|required|full)\b"
 )
 #: what a server has answered, after the status of its response
-_BODY = re.compile(r"\. (?=Body:|Message:|Errors:)")
+_BODY = LazyRegex(r"\. (?=Body:|Message:|Errors:)")
 
 
 def has_inner_cause(match: re.Match[str]) -> bool:
@@ -172,9 +170,9 @@ def has_inner_cause(match: re.Match[str]) -> bool:
     return _PROBLEM.search(clauses) is not None and match.re.search(clauses) is None
 
 
-_WORD = re.compile(r"\w{3,}")
+_WORD = LazyRegex(r"\w{3,}")
 #: the rest of the clause in which a match ends, unless it has a number or a remark in brackets
-_PLAIN_ENDING = re.compile(r"^[^\d(:.;]*(?=[:.;]|$)")
+_PLAIN_ENDING = LazyRegex(r"^[^\d(:.;]*(?=[:.;]|$)")
 
 
 def has_unexplained_words(match: re.Match[str], paraphrase: str) -> bool:

@@ -59,11 +59,6 @@ class Complaint(NamedTuple):
         return next((str(release.network) for release in releases), "")
 
 
-def read_complaint(cluster: ClusterSnapshot, finding: Finding, text: str) -> Complaint:
-    """Combine a quoted message with the pod that reports it."""
-    return Complaint(cluster, finding, text, find_reporting_pod(cluster, finding))
-
-
 def find_reporting_pod(cluster: ClusterSnapshot, finding: Finding) -> Pod:
     """The finding's pod, or the newest one of its Job. It is empty if there is none."""
     if finding.kind == "Pod":

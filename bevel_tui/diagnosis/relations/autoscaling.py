@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from typing import Literal, NamedTuple
 
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.object_fields import events_about
 from bevel_tui.records.objects import KubeEvent, Object, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -22,7 +22,7 @@ _REFUSES = frozenset({"NotTriggerScaleUp"})
 #: part of a refusal that ends by itself [cluster-autoscaler: core/scaleup/orchestrator, BackoffReason]
 _RETRIES = "in backoff after failed scale-up"
 #: reasons of the scheduler against which one more node helps
-_NO_ROOM = re.compile(r"insufficient |too many pods|no nodes available|max volume count", re.IGNORECASE)
+_NO_ROOM = LazyRegex(r"(?i)insufficient |too many pods|no nodes available|max volume count")
 
 
 class AutoscalerAnswer(NamedTuple):

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.object_fields import count_ready_pods, find_selected, identify_object, selects
 from bevel_tui.records.objects import JsonField, JsonView, KubeObject, MutableObject, Object, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -21,47 +22,43 @@ ACTOR = "Actor"
 PROGRAMS = ("Deployment", "StatefulSet", "DaemonSet")
 
 
-class Role(NamedTuple):
+class Role:
     """What a program does for waiting objects. `title` names it and may use ``{program}``. `pattern` matches the names and
     images of programs with this role."""
 
-    title: str
-    pattern: re.Pattern[str]
-
-
-def _role(title: str, pattern: str) -> Role:
-    return Role(title, re.compile(pattern))
+    def __init__(self, title: str, pattern: str) -> None:
+        self.title, self.pattern = title, LazyRegex(pattern)
 
 
 _NETWORK_PLUGINS = r"calico|cilium|flannel|weave|antrea|kube-router|aws-node|aws-vpc-cni|multus|canal|kube-ovn|ovn-"
 ROLES: dict[str, Role] = {
-    "scheduler": _role("scheduler {program}", r"schedul|stork|volcano|yunikorn"),
-    "gate": _role("the controller that removes the scheduling gate {program}", r"controller|operator|manager"),
-    "driver": _role("storage driver {program}", r"csi|provisioner|storage"),
-    "balancer": _role(
+    "scheduler": Role("scheduler {program}", r"schedul|stork|volcano|yunikorn"),
+    "gate": Role("the controller that removes the scheduling gate {program}", r"controller|operator|manager"),
+    "driver": Role("storage driver {program}", r"csi|provisioner|storage"),
+    "balancer": Role(
         "load balancer controller",
         r"load-?balancer|metallb|cloud-controller-manager|kube-vip|servicelb|openelb|purelb|cloud-provider",
     ),
-    "ingress": _role(
+    "ingress": Role(
         "ingress controller {program}", r"ingress|traefik|contour|gateway|emissary|ambassador|edge-stack|envoy"
     ),
-    "autoscaler": _role("the autoscaler", r"karpenter|cluster-autoscaler"),
-    "cloud": _role("the cloud controller manager", r"cloud-controller-manager|cloud-provider|cloud-node-manager"),
-    "issuer": _role("cert-manager", r"cert-?manager"),
-    "records": _role("external-dns", r"external-?dns"),
-    "releases": _role("Flux", r"helm-controller"),
-    "names": _role("the cluster's DNS", r"coredns|kube-dns"),
-    "network": _role("network plugin", rf"{_NETWORK_PLUGINS}|tigera-operator"),
-    "traffic": _role("network plugin or kube-proxy", rf"{_NETWORK_PLUGINS}|kube-proxy|node-local-dns"),
-    "control": _role("{program}", r"kube-(?:apiserver|controller-manager|scheduler)"),
-    "mounts": _role("storage driver {program}", r"csi|longhorn"),
+    "autoscaler": Role("the autoscaler", r"karpenter|cluster-autoscaler"),
+    "cloud": Role("the cloud controller manager", r"cloud-controller-manager|cloud-provider|cloud-node-manager"),
+    "issuer": Role("cert-manager", r"cert-?manager"),
+    "records": Role("external-dns", r"external-?dns"),
+    "releases": Role("Flux", r"helm-controller"),
+    "names": Role("the cluster's DNS", r"coredns|kube-dns"),
+    "network": Role("network plugin", rf"{_NETWORK_PLUGINS}|tigera-operator"),
+    "traffic": Role("network plugin or kube-proxy", rf"{_NETWORK_PLUGINS}|kube-proxy|node-local-dns"),
+    "control": Role("{program}", r"kube-(?:apiserver|controller-manager|scheduler)"),
+    "mounts": Role("storage driver {program}", r"csi|longhorn"),
 }
 #: roles of DaemonSets whose pod only explains a problem on its node. Their logs always have errors, so only lines with a subject count
 NODE_AGENTS = frozenset({"mounts", "traffic"})
 #: the role of the control plane's static pods, which have no workload. Their label `component` names the program
 CONTROL_PLANE = "control"
 #: parts of names that do not distinguish programs
-_GENERIC = re.compile(
+_GENERIC = LazyRegex(
     r"admission|aws|class|cloud|cncf|com|controller|csi|default|dev|driver|ingress|io|kubernetes|k8s|net|org|plugin|provisioner|"
     r"scheduler|service|sigs|storage|x"
 )

@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Iterator
+from itertools import product
 
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.diagnosis.object_fields import split_key
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS
 from bevel_tui.records.network_record import HOME, founding_name, inventory_name
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
+from bevel_tui.records.objects import Workload, WorkloadKind
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 
 #: seconds after its last renewal for which a Lease is valid (clusters/state/lease.py)
 _LEASE = 60.0
 
 
+@cache_in_snapshot
 def at_work(snapshot: Snapshot, network: str) -> bool:
     """Whether a run holds the network's Lease in any cluster."""
     for cluster in snapshot.clusters:
@@ -51,6 +56,18 @@ def is_installed(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     return any((release.namespace, release.name) == (step.namespace, step.release) for release in cluster.releases)
 
 
+def find_deployed(cluster: ClusterSnapshot, step: SnapshotStep) -> ReleaseState | None:
+    """The step's release, if its last operation has succeeded."""
+    wanted = (step.namespace, step.release, "deployed")
+    return next((one for one in cluster.releases if (one.namespace, one.name, one.status) == wanted), None)
+
+
+def list_observed_steps(snapshot: Snapshot) -> Iterator[tuple[NetworkFacts, ClusterSnapshot, SnapshotStep]]:
+    """The steps in the clusters of a snapshot, each after its network and its cluster."""
+    for network, cluster in product(snapshot.networks, snapshot.clusters):
+        yield from ((network, cluster, step) for step in network.steps if step.cluster == cluster.cluster)
+
+
 def list_planned_releases(network: NetworkFacts, cluster: ClusterSnapshot) -> list[SnapshotStep]:
     """The steps that install a release of this operator in a cluster."""
     return [step for step in network.steps if step.release and step.managed and step.cluster == cluster.cluster]
@@ -78,11 +95,8 @@ def may_be_deployed(snapshot: Snapshot, network: NetworkFacts) -> bool:
     answer, and this is not a problem."""
     if is_stopped(snapshot, network):
         return False
-    return (
-        has_releases(snapshot, network)
-        or has_inventory(snapshot, network.name)
-        or _has_workloads(snapshot, network, {"Job", *PROGRAMS})
-    )
+    is_recorded = has_releases(snapshot, network) or has_inventory(snapshot, network.name)
+    return is_recorded or _has_workloads(snapshot, network, {"Job", *PROGRAMS})
 
 
 def _has_workloads(snapshot: Snapshot, network: NetworkFacts, kinds: Container[str]) -> bool:
@@ -90,6 +104,12 @@ def _has_workloads(snapshot: Snapshot, network: NetworkFacts, kinds: Container[s
         if step.organization and (cluster := snapshot.cluster(step.cluster)) and has_rendered(cluster, step, kinds):
             return True
     return False
+
+
+def list_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kind: WorkloadKind) -> list[Workload]:
+    """A step's workloads of one kind, as far as they exist."""
+    keys = (split_key(key) for key in step.renders if key.startswith(f"{kind}/"))
+    return [workload for _, namespace, name in keys if (workload := cluster.find(kind, namespace, name))]
 
 
 def has_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kinds: Container[str] = PROGRAMS) -> bool:

@@ -26,14 +26,15 @@ STARTING, ENDING = 180.0, 120.0
 SETTLED = 30.0
 #: seconds by which an age may be too high, because timestamps have whole seconds and a clock skew of 2 s is ignored
 _AGE_ERROR = 3.0
-#: codes of failed connections, which end when the other side is ready again
-WAITS = frozenset(
-    {"POD-CONNECT", "POD-RESOLVE", *(pattern.problem.code for pattern in log_patterns() if pattern.passes)}
-)
 #: codes of checks that fail during a rollout
 ANSWERS = frozenset({"GW-ROUTE", "NET-ANSWER", "NET-CLOSED", "SVC-NOEP", "TLS-SERVED"})
 #: codes of checks that got a certificate
 WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
+
+
+def is_wait(code: str) -> bool:
+    """Whether a code is that of a failed connection, which ends when the other side is ready again."""
+    return code in {"POD-CONNECT", "POD-RESOLVE"} or any(p.passes and p.problem.code == code for p in log_patterns())
 
 
 def is_ending(snapshot: ClusterSnapshot, pod: Pod) -> bool:
@@ -85,7 +86,7 @@ def is_rolling_out(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
 
 def is_passing(snapshot: Snapshot, finding: Finding) -> bool:
     """Whether a finding is about a connection to a component that is being replaced, in any cluster."""
-    if finding.code not in WAITS | ANSWERS:
+    if finding.code not in ANSWERS and not is_wait(finding.code):
         return False
     services = list(list_blamed_services(snapshot, finding.cluster, finding.blames))
     if finding.facts.check_code in WRONG_CERTIFICATE:  # a ready server does not get another one by waiting
@@ -102,15 +103,12 @@ def list_blamed_services(
     snapshot: Snapshot, cluster_name: str, blames: Iterable[str]
 ) -> Iterator[tuple[ClusterSnapshot, str, str]]:
     """Yield the cluster, namespace and name of each Service that is blamed, or that serves a blamed host in any cluster."""
-    clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
-    for blamed in blames:
-        kind, blamed_namespace, blamed_name = split_key(blamed)
-        if kind == "Service" and cluster_name in clusters:
-            yield clusters[cluster_name], blamed_namespace, blamed_name
-        elif kind == "Host":
-            for endpoint in (endpoint for network in snapshot.networks for endpoint in network.endpoints):
-                if endpoint.host == blamed_name and endpoint.cluster in clusters:
-                    yield clusters[endpoint.cluster], endpoint.service_namespace, endpoint.service_name
+    for kind, namespace, name in map(split_key, blames):
+        if kind == "Service" and (cluster := snapshot.cluster(cluster_name)):
+            yield cluster, namespace, name
+        for cluster in snapshot.clusters if kind == "Host" else ():
+            endpoints = snapshot.list_endpoints(cluster.cluster)
+            yield from ((cluster, one.service_namespace, one.service_name) for one in endpoints if one.host == name)
 
 
 def has_newly_settled_pod(snapshot: ClusterSnapshot, where: str, service: str, *, within: float) -> bool:
@@ -119,13 +117,13 @@ def has_newly_settled_pod(snapshot: ClusterSnapshot, where: str, service: str, *
     return any(is_newly_ready(snapshot, pod, within + _AGE_ERROR) and not is_newly_ready(snapshot, pod) for pod in pods)
 
 
-def calm_findings(found: Iterable[Finding]) -> list[Finding]:
+def calm_findings(findings: Iterable[Finding]) -> list[Finding]:
     """Lower the severity of containers that fail only because they wait for a component that is being replaced."""
-    found = list(found)
-    waits = {(f.cluster, f.namespace, f.name) for f in found if f.code in WAITS and f.severity == "info"}
+    findings = list(findings)
+    waits = {(f.cluster, f.namespace, f.name) for f in findings if f.severity == "info" and is_wait(f.code)}
     return [
         f.model_copy(update={"severity": "info"})
         if f.code in {"POD-CRASH", "POD-INIT"} and (f.cluster, f.namespace, f.name) in waits
         else f
-        for f in found
+        for f in findings
     ]

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from difflib import get_close_matches
 
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import CONNECT_LOCALLY
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
@@ -15,21 +15,19 @@ from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: host and port, as in `10.0.0.1:80`, `orderer:7050`, `('10.0.0.1', 9000)`, `db/10.0.0.1:5432`, `/10.0.0.1:5432`, `node port 443`
-_ADDRESS = re.compile(
-    r"(?<![\w.:/-])(?:[a-z]+://)?(?:[\w.-]*/)?(?P<host>(?:\d{1,3}\.){3}\d{1,3}|[a-z](?:[\w.-]*\w)?)(?::|', ?|"
-    r" port:? )(?P<port>\d{2,5})(?![\w.]*\w:|\d|\.\d|->)",
-    re.IGNORECASE,
+_ADDRESS = LazyRegex(
+    r"(?i)(?<![\w.:/-])(?:[a-z]+://)?(?:[\w.-]*/)?(?P<host>(?:\d{1,3}\.){3}\d{1,3}|[a-z](?:[\w.-]*\w)?)(?::|', ?|"
+    r" port:? )(?P<port>\d{2,5})(?![\w.]*\w:|\d|\.\d|->)"
 )
 #: places in source code, digests and times, which look like addresses
-NO_HOST = re.compile(
-    r"\.(?:go|java|kt|rs|py|js|ts|erl|scala|cc?|cpp)$|^sha\d+$|^(?:line|port|errno|pid|code|status|exit)$",
-    re.IGNORECASE,
+NO_HOST = LazyRegex(
+    r"(?i)\.(?:go|java|kt|rs|py|js|ts|erl|scala|cc?|cpp)$|^sha\d+$|^(?:line|port|errno|pid|code|status|exit)$"
 )
 
 
 _MESH_PROXIES = frozenset({"consul-dataplane", "istio-proxy", "kuma-sidecar", "linkerd-proxy"})
 #: a request to the API server [client-go: rest]. Other servers, such as Fabric's CA, also have paths below /api/v1
-_API = re.compile(
+_API = LazyRegex(
     r"https://(?P<server>\[?[\w.:-]+?\]?:\d+)/(?:apis/|api/v1(?:\?|/(?:namespaces|nodes|pods|services|endpoints|secrets|configmaps|events|persistentvolume)))"
 )
 

@@ -8,6 +8,7 @@ from difflib import get_close_matches
 
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.entries import compile_pattern
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.admission_refusals import advise_limit_range
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
@@ -17,14 +18,14 @@ from bevel_tui.records.text.shell import quoted
 # ---------------------------------------------------------------- rights
 
 #: apimachinery: api/errors NewForbidden; apiserver: endpoints/handlers/responsewriters/errors.go
-_FORBIDDEN = re.compile(
+_FORBIDDEN = LazyRegex(
     r"User \\?\"system:serviceaccount:(?P<namespace>[\w.-]+):(?P<account>[\w.-]+)\\?\" cannot (?P<verb>\w+) resource "
     r"\\?\"(?P<resource>[\w./-]+)\\?\" in API group \\?\"(?P<group>[\w.-]*)\\?\"(?: in the namespace \\?\"(?P<place>[\w.-]+)\\?\")?"
 )
 #: the account has a binding, but its role is missing [apiserver: plugin/pkg/auth/authorizer/rbac]
-_NO_ROLE = re.compile(r"RBAC: (?:cluster)?role\.rbac\S* \\?\"[^\"]+\" not found")
+_NO_ROLE = LazyRegex(r"RBAC: (?:cluster)?role\.rbac\S* \\?\"[^\"]+\" not found")
 #: GKE Autopilot protects its own namespaces
-_OTHER_AUTHORIZER = re.compile(r"authz.*\bnamespace \S+ is managed")
+_OTHER_AUTHORIZER = LazyRegex(r"authz.*\bnamespace \S+ is managed")
 #: programs that list objects also watch them [client-go: informers]
 _VERBS = {"list": "get,list,watch", "watch": "get,list,watch"}
 
@@ -77,7 +78,7 @@ def _build_grant_command(match: re.Match[str], resource: str) -> str:
 # ---------------------------------------------------------------- definitions
 
 #: apimachinery: api/meta/errors.go NoKindMatchError, NoResourceMatchError; Emissary: kubebootstrap
-_NO_KIND = re.compile(
+_NO_KIND = LazyRegex(
     r"no matches for (?:kind )?\\?\"?(?P<kind>\w+)\\?\"? in (?:version|group) \\?\"(?P<api>[\w./-]+)\\?\"|"
     r"unrecognized resource: (?P<other>\w+)|"
     r"could not find the requested resource \((?:get|list|post|put|patch|watch) (?P<resource>[\w.]+)\)|"
@@ -180,7 +181,7 @@ def _advise_on_missing_kind(wanted: str, api: str) -> Remedy:
 
 #: objects that the API server or a program does not find, with their kind: `secrets "x" not found`, `RuntimeClass "x" not found`,
 #: `no PriorityClass with name x was found`, `service 'org/x' does not exist`
-_MISSING = re.compile(
+_MISSING = LazyRegex(
     r"\b(?P<kind>[A-Za-z]+)(?:\.[a-z][\w-]*)*:? \\?[\"'`](?P<name>[\w./:@-]+)\\?[\"'`] (?:(?:is|was) )?(?:not found|does not exist(?! in \[)|doesn't exist)"
     r"|\bno (?P<other_kind>\w+)(?: resource)? with name \\?[\"'`]?(?P<other_name>[\w./-]+?)\\?[\"'`]? (?:was )?(?:found|exists)"
 )
@@ -288,7 +289,7 @@ def _list_names(complaint: Complaint, kind: str) -> list[str]:
 # ---------------------------------------------------------------- fields
 
 #: apimachinery: pkg/util/validation/field/errors.go; admission plugins only write "FIELD is forbidden"
-_FIELD = re.compile(
+_FIELD = LazyRegex(
     r"\b(?P<field>(?:spec|metadata|data|webhooks)(?:\.[\w-]+|\[[^\]]+\])*): (?P<error>Required value|Invalid value|Forbidden|Unsupported value|"
     r"Duplicate value|Not found|Too long|Too many)(?:: (?P<reason>.{1,200}))?"
     r"|(?:is forbidden: )(?P<refused>[A-Za-z]\w*(?:\.\w+)+) is forbidden"
@@ -296,7 +297,7 @@ _FIELD = re.compile(
 
 
 #: kubernetes: pkg/apis/core/validation, ValidateResourceRequirements
-_ABOVE_LIMIT = re.compile(r"must be less than or equal to \S+ limit")
+_ABOVE_LIMIT = LazyRegex(r"must be less than or equal to \S+ limit")
 
 
 def derive_field(complaint: Complaint) -> Remedy | None:
@@ -349,7 +350,7 @@ def _has_too_long_revision_label(complaint: Complaint) -> bool:
 
 
 #: client-go: a program asks for a version of a kind that this Kubernetes does not serve
-_OLD_API = re.compile(
+_OLD_API = LazyRegex(
     r"(?:list|watch|get)(?:ing)? (?:\*?v\d\w*\.)?(?P<kind>[A-Z]\w+)\b[^(]{0,40}could not find the requested resource(?! \()"
 )
 

@@ -2,28 +2,25 @@
 
 from __future__ import annotations
 
-import re
-
 from bevel_tui.diagnosis.finding import kubectl
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.diagnosis.object_fields import is_missing
 from bevel_tui.records.objects import JsonView, Pod
 from bevel_tui.records.text.shell import quoted
 
 #: a path with at least two parts
-_PATH = re.compile(r"(?<![\w./:-])(?P<path>/[\w@.-]+(?:/[\w@.*-]+)+)")
+_PATH = LazyRegex(r"(?<![\w./:-])(?P<path>/[\w@.-]+(?:/[\w@.*-]+)+)")
 #: messages about files that are missing, empty or folders
-_ABSENT = re.compile(
-    r"no such file|not found|does(?:n't| not) exist|is a directory|not a directory|cannot (?:find|read|open|load)|could not (?:find|read|open|load)|"
-    r"(?:unable|failed) to (?:find|read|open|load)|missing|FileNotFound|NoSuchFile",
-    re.IGNORECASE,
+_ABSENT = LazyRegex(
+    r"(?i)no such file|not found|does(?:n't| not) exist|is a directory|not a directory|cannot (?:find|read|open|load)|could not (?:find|read|open|load)|"
+    r"(?:unable|failed) to (?:find|read|open|load)|missing|FileNotFound|NoSuchFile"
 )
-_DENIED = re.compile(r"permission denied|AccessDeniedException", re.IGNORECASE)
+_DENIED = LazyRegex(r"(?i:permission denied|AccessDeniedException)")
 #: reasons for which a program cannot load a file that exists
-_PRESENT = re.compile(
-    rf"^(?!.*no such file).*(?:{_DENIED.pattern}|read-only|command not found|\b(?:pars(?:e|ing)|syntax|unmarshal|invalid|missing field)\b|"
-    r"input/output error|temporarily unavailable|stale (?:NFS )?file handle|not permitted|cannot allocate|corrupt|password|decrypt|decod(?:e|ing))",
-    re.IGNORECASE,
+_PRESENT = LazyRegex(
+    rf"(?i)^(?!.*no such file).*(?:{_DENIED.pattern}|read-only|command not found|\b(?:pars(?:e|ing)|syntax|unmarshal|invalid|missing field)\b|"
+    r"input/output error|temporarily unavailable|stale (?:NFS )?file handle|not permitted|cannot allocate|corrupt|password|decrypt|decod(?:e|ing))"
 )
 #: folders of the kernel, which no volume provides
 _KERNEL = ("/proc/", "/sys/", "/dev/")

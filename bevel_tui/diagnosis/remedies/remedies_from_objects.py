@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import get_advice, replace_remedy
 from bevel_tui.diagnosis.knowledge.advice import CHART_VALUES, CONNECT, KEEP_IDENTITY, NO_REMEDY, has_advice
 from bevel_tui.diagnosis.messages.match_error_phrases import derive_from_statement, derive_option
-from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy, read_complaint
+from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy, find_reporting_pod
 from bevel_tui.diagnosis.remedies.connection_remedies import derive_api_server, derive_mesh, derive_target
 from bevel_tui.diagnosis.remedies.missing_api_remedies import (
     derive_api_version,
@@ -102,7 +102,7 @@ def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
         return None  # the message is about the webhook, and its own finding knows more
     if finding.code == "WL-CREATE" and not cluster.covers(finding.namespace):
         return None  # no release of a network provides what the cluster's own programs lack
-    complaint = read_complaint(cluster, finding, text)
+    complaint = Complaint(cluster, finding, text, find_reporting_pod(cluster, finding))
     for codes, derive in _DERIVATIONS:
         if finding.code in codes and (remedy := derive(complaint)):
             return remedy
@@ -111,7 +111,7 @@ def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
 
 def _add_origin_of_values(cluster: ClusterSnapshot, finding: Finding) -> Finding:
     """Name the preset's fields for the pods of a network. A command that changes something is kept."""
-    complaint = read_complaint(cluster, finding, finding.facts.quotation)
+    complaint = Complaint(cluster, finding, finding.facts.quotation, find_reporting_pod(cluster, finding))
     if not complaint.network:
         return finding
     command = finding.command if find_effect(finding.command) != "reads" else complaint.settings.command

@@ -13,7 +13,6 @@ from bevel_tui.diagnosis.rules import (
     controller_failures,
     exposure,
     failing_containers,
-    fallback_rules,
     flux,
     helm,
     images,
@@ -35,7 +34,7 @@ from bevel_tui.diagnosis.rules import (
     workloads,
 )
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot
 
 RULES: tuple[Rule, ...] = (
     images.report_image_problems,
@@ -80,11 +79,12 @@ RULES: tuple[Rule, ...] = (
     services_and_gateways.report_missing_endpoints,
     services_and_gateways.report_dead_gateways,
     services_and_gateways.report_stopped_programs,
-    services_and_gateways.report_ingress_problems,
+    services_and_gateways.report_missing_ingress_classes,
+    services_and_gateways.report_missing_backends,
     services_and_gateways.report_ignored_routes,
     services_and_gateways.report_unpublished_routes,
     services_and_gateways.report_foreign_routes,
-    services_and_gateways.report_mapping_problems,
+    services_and_gateways.report_port_conflicts,
     services_and_gateways.report_refused_routes,
     services_and_gateways.report_host_conflicts,
     services_and_gateways.report_missing_external_dns,
@@ -113,6 +113,7 @@ ACROSS: tuple[WideRule, ...] = (
     certificate_rules.report_wrong_names,
     services_and_gateways.report_shared_owners,
     load_balancers.report_other_service_types,
+    failing_containers.report_failed_nodes,
     outages.report_health,
     reachability.report_failed_checks,
     reachability.report_ledger_problems,
@@ -125,19 +126,12 @@ ACROSS: tuple[WideRule, ...] = (
     helm.report_jobs_without_result,
 )
 
-#: rules for problems without a specific rule; `diagnose` drops their findings if others explain them
-UNEXPLAINED: tuple[Rule, ...] = (
-    fallback_rules.report_warning_events,
-    fallback_rules.report_error_conditions,
-    fallback_rules.report_pod_states,
-)
 
 #: groups whose findings are about the whole cluster, independent of the object's namespace
 _WHOLE = {"access", "nodes", "cluster"}
-_NOTHING: Pending = frozenset()
 
 
-def apply_rules(snapshot: ClusterSnapshot, pending: Pending = _NOTHING) -> tuple[Finding, ...]:
+def apply_rules(snapshot: ClusterSnapshot, pending: Pending = frozenset()) -> tuple[Finding, ...]:
     """Return the findings of `collect_findings` with secrets masked, for a deployment that shows them without their causes."""
     return tuple(map(mask_finding, collect_findings(snapshot, pending)))
 
@@ -149,12 +143,8 @@ def collect_findings(snapshot: ClusterSnapshot, pending: Pending) -> tuple[Findi
     cluster does not answer, only this is reported, because its snapshot is outdated.
     """
     if not api_access.is_answering(snapshot):
-        return tuple(api_access.report_missing_access(snapshot, pending))
-    findings_by_id = {
-        (finding.code, finding.namespace, finding.kind, finding.name): finding
-        for rule in RULES
-        for finding in rule(snapshot, pending)
-    }
+        return tuple(api_access.report_missing_access(snapshot))
+    findings_by_id = {finding.id: finding for rule in RULES for finding in rule(snapshot, pending)}
     kept_findings = [f for f in calm_findings(findings_by_id.values()) if _concerns_networks(snapshot, f)]
     return tuple(sorted(kept_findings, key=lambda f: (not f.terminal, f.code, f.namespace or "", f.kind, f.name)))
 
@@ -168,16 +158,3 @@ def _concerns_networks(snapshot: ClusterSnapshot, finding: Finding) -> bool:
 def is_possible_cause(finding: Finding) -> bool:
     """Whether a finding can explain a network's problem from outside of its namespaces."""
     return finding.kind == "Pod" or finding.code in {"FLUX-NOTREADY", "WL-CREATE"}
-
-
-def report_unnamed_problems(snapshot: ClusterSnapshot, pending: Pending = _NOTHING) -> tuple[Finding, ...]:
-    """Report other warnings and error states of a cluster, for which there is no specific rule."""
-    if not api_access.is_answering(snapshot):
-        return ()
-    findings_by_id = {finding.id: finding for rule in UNEXPLAINED for finding in rule(snapshot, pending)}
-    return tuple(f for f in findings_by_id.values() if snapshot.covers(f.namespace) or f.kind == "Node")
-
-
-def apply_wide_rules(snapshot: Snapshot) -> tuple[Finding, ...]:
-    """Apply the rules that need all clusters."""
-    return tuple(finding for rule in ACROSS for finding in rule(snapshot))

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate_cluster
 from bevel_tui.locations import find_local_kubeconfig
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -70,7 +70,7 @@ def is_answering(cluster: ClusterSnapshot) -> bool:
     return cluster.access.state == "ok"
 
 
-def report_missing_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
     """Report a cluster that does not answer, or does not accept the credentials."""
     access, name = cluster.access, cluster.cluster
     if access.state not in _STATES:
@@ -80,36 +80,26 @@ def report_missing_access(cluster: ClusterSnapshot, pending: Pending) -> Iterato
         remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
     command = "kubectl config get-contexts" if code == "CTX-MISSING" else kubectl(None, "version")
     evidence = (access.message, f"server {access.server}" if access.server else "")
-    yield _report(code, cluster, cause.format(name=name), remedy.format(name=name), command, evidence)
-
-
-def _report(
-    code: str,
-    cluster: ClusterSnapshot,
-    cause: str,
-    remedy: str,
-    command: str | None = None,
-    evidence: Iterable[str] = (),
-) -> Finding:
-    return make_finding(code, cluster, "Cluster", cluster.cluster, cause, remedy, command=command, evidence=evidence)
+    cause, remedy = cause.format(name=name), remedy.format(name=name)
+    yield locate_cluster(name).report(code, cause, remedy, command=command, evidence=evidence)
 
 
 def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report a slow API server, a different clock, an old version, or kinds that cannot be read."""
-    access, name = cluster.access, cluster.cluster
+    access, name, item = cluster.access, cluster.cluster, locate_cluster(cluster.cluster)
     if access.latency is not None and access.latency > SLOW:
         cause = f"The API server for cluster {name} took {access.latency:.1f} s to respond to a small request."
         remedy = "Check the load on the control plane and the network connection to it."
-        yield _report("API-SLOW", cluster, cause, remedy, kubectl(None, "get --raw /readyz?verbose"))
+        yield item.report("API-SLOW", cause, remedy, command=kubectl(None, "get --raw /readyz?verbose"))
     if access.skew is not None and abs(access.skew) > SKEW:
         direction = "ahead of" if access.skew > 0 else "behind"
         cause = f"The clock in cluster {name} is {abs(access.skew):.0f} s {direction} this machine's clock."
         remedy = "Synchronize both clocks with NTP. New certificates may not be valid in the cluster yet."
-        yield _report("API-SKEW", cluster, cause, remedy)
+        yield item.report("API-SKEW", cause, remedy)
     version = re.match(r"v?(\d+)\.(\d+)", access.version)
     if version and (int(version[1]), int(version[2])) < OLDEST:
         cause = f"Cluster {name} is running Kubernetes {access.version}. Bevel's charts require 1.28 or later."
-        yield _report("API-VERSION", cluster, cause, "Upgrade the cluster.")
+        yield item.report("API-VERSION", cause, "Upgrade the cluster.")
     if cluster.unreadable:
         yield _report_unreadable_kinds(cluster)
 
@@ -127,7 +117,8 @@ def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
     else:
         remedy = "Ask the cluster's owner for get, list and watch permissions."
     cause, errors = f"In cluster {cluster.cluster}, {'; '.join(restrictions)}.", sorted(cluster.unreadable.values())
-    return _report("RBAC-READ", cluster, cause, remedy, kubectl(None, "auth can-i --list"), errors[:3])
+    command = kubectl(None, "auth can-i --list")
+    return locate_cluster(cluster.cluster).report("RBAC-READ", cause, remedy, command=command, evidence=errors[:3])
 
 
 def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
@@ -138,7 +129,8 @@ def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
         if uid and uid in first:
             cause = f"Clusters {first[uid]} and {cluster.cluster} are the same cluster."
             remedy = "Use contexts for two different clusters, or list this cluster only once."
-            yield _report("CTX-SAME", cluster, cause, remedy, evidence=(f"UID of namespace kube-system: {uid}",))
+            evidence = (f"UID of namespace kube-system: {uid}",)
+            yield locate_cluster(cluster.cluster).report("CTX-SAME", cause, remedy, evidence=evidence)
         elif uid:
             first[uid] = cluster.cluster
 
@@ -150,11 +142,8 @@ def report_shared_domains(snapshot: Snapshot) -> Iterator[Finding]:
         for name, domain in network.domains.items():
             context = network.clusters.get(name, name)
             if domain in first and first[domain][1] != context:
-                yield make_finding(
+                yield ClusterItem(name, "Domain", "", domain).report(
                     "DNS-SHARED",
-                    name,
-                    "Domain",
-                    domain,
                     f"Clusters {first[domain][0]} and {name} share the domain {domain}.",
                     "Set a different domain for each cluster in the preset (clusters[].domain).",
                 )

@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_rules, format_day
-from bevel_tui.diagnosis.finding import Pending, bevel_tui_command, kubectl, make_finding, may_come
+from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_rules, find_namespace_owner, format_day
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, bevel_tui_command, kubectl, locate, may_come
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_error
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.object_fields import age, is_missing
+from bevel_tui.diagnosis.rules.dependencies import parse_key
 from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject
-from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, Snapshot
 
 #: seconds for which a route's Secret may be missing
 _ROUTE = 120.0
@@ -24,7 +25,7 @@ _SERVED = frozenset({"tls.crt", "cert.pem", "server.crt"})
 #: maximum number of certificates that a finding lists
 _LISTED = 8
 #: matches if a network's document configures Vault
-_VAULT = re.compile(r"^vault:\s*$", re.MULTILINE)
+_VAULT = LazyRegex(r"(?m)^vault:\s*$")
 
 
 def report_ending_certificates(snapshot: Snapshot) -> Iterator[Finding]:
@@ -35,34 +36,22 @@ def report_ending_certificates(snapshot: Snapshot) -> Iterator[Finding]:
         if certificate.source == "secret" and certificate.left > 0:
             soon.setdefault((certificate.cluster, certificate.place.partition("/")[0]), []).append(certificate)
         elif certificate.source == "secret":
-            cause = f"The certificate {certificate.key} in Secret {{secret}} expired on {format_day(certificate.not_after)}."
-            yield _certificate_finding("TLS-EXPIRED", snapshot, certificate, cause, (certificate,))
+            yield _report_certificates("TLS-EXPIRED", snapshot, [certificate], "expired")
     for several in soon.values():
-        first, other_count = several[0], len(several) - 1
-        more = f", and {other_count} more in this namespace will expire within 90 days" if other_count else ""
-        cause = f"The certificate {first.key} in Secret {{secret}} expires on {format_day(first.not_after)}{more}."
-        yield _certificate_finding("TLS-EXPIRING", snapshot, first, cause, several)
+        yield _report_certificates("TLS-EXPIRING", snapshot, several, "expires")
 
 
-def _certificate_finding(
-    code: str, snapshot: Snapshot, certificate: Certificate, cause: str, certificates: Iterable[Certificate]
-) -> Finding:
-    secret_namespace, _, secret = certificate.place.partition("/")
-    network = next((network for network in snapshot.networks if network.name == certificate.network), NetworkFacts(""))
-    advice = _advise_renewal(network, secret, certificate.key, authority=certificate.authority)
-    command = kubectl(secret_namespace, f"get secret {secret}")
-    if not advice.is_manual:
-        command = bevel_tui_command(certificate.network, "renew")
+def _report_certificates(code: str, snapshot: Snapshot, certificates: list[Certificate], verb: str) -> Finding:
+    first, *others = certificates
+    secret = parse_key(first.cluster, f"Secret/{first.place}")
+    advice = _advise_renewal(snapshot, secret, first.key, authority=first.authority)
+    more = f", and {len(others)} more in this namespace will expire within 90 days" if others else ""
     lines = [f"{format_day(c.not_after)} {c.place.partition('/')[2]}, {c.key}: {c.subject}" for c in certificates]
-    return make_finding(
+    return secret.report(
         code,
-        certificate.cluster,
-        "Secret",
-        secret,
-        cause.format(secret=secret),
+        f"The certificate {first.key} in Secret {secret.name} {verb} on {format_day(first.not_after)}{more}.",
         advice.text,
-        where=secret_namespace,
-        command=command,
+        command=secret.kubectl("get") if advice.is_manual else bevel_tui_command(first.network, "renew"),
         evidence=lines[:_LISTED],
     )
 
@@ -80,11 +69,8 @@ def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> 
         if refusal := _find_issuing_error(snapshot, namespace, secret):
             cause += f": cert-manager cannot issue it ({extract_core_message(refusal)})"
             remedy, arguments = find_remedy(refusal) or UNKNOWN_EVENT, "get certificates,certificaterequests,issuers"
-        yield make_finding(
+        yield locate(snapshot, kind, route).report(
             "TLS-MISSING",
-            snapshot,
-            kind,
-            route,
             f"{cause}.",
             remedy,
             command=kubectl(namespace, arguments),
@@ -101,36 +87,28 @@ def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
         for kind, route, secret, hosts in _list_tls_secrets(cluster) if facts else ():
             fact = facts.get((route.namespace or "", secret))
             if fact and (missing := _list_uncovered_hosts(fact, hosts)):
-                yield make_finding(
+                item = ClusterItem(cluster.cluster, "Secret", fact.namespace, secret)
+                yield locate(cluster, kind, route).report(
                     "TLS-NAMES",
-                    cluster,
-                    kind,
-                    route,
                     f"{kind} {route.name} serves {missing[0]} with the certificate in Secret {secret}, "
                     f"which is for {', '.join(fact.names[:3])}.",
-                    _describe_replacement(snapshot, cluster.cluster, fact),
-                    command=kubectl(fact.namespace, f"get secret {secret}"),
+                    _advise_renewal(snapshot, item, fact.key, authority=False).text,
+                    command=item.kubectl("get"),
                     evidence=(f"Secret {secret}, key {fact.key}",),
                     facts=Facts(tls_secret=secret),
                 )
 
 
 def _list_uncovered_hosts(fact: CertificateFacts, hosts: Iterable[str]) -> list[str]:
-    if not fact.names:
-        return []
-    return [host for host in hosts if host and not any(covers_host(name, host) for name in fact.names)]
+    return [host for host in hosts if host and fact.names and not any(covers_host(name, host) for name in fact.names)]
 
 
-def _describe_replacement(snapshot: Snapshot, cluster: str, fact: CertificateFacts) -> str:
-    owners = (network for network in snapshot.networks if fact.namespace in network.namespaces.get(cluster, ()))
-    return _advise_renewal(next(owners, NetworkFacts("")), fact.name, fact.key, authority=False).text
-
-
-def _advise_renewal(network: NetworkFacts, secret: str, key: str, *, authority: bool) -> RenewalAdvice:
+def _advise_renewal(snapshot: Snapshot, secret: ClusterItem, key: str, *, authority: bool) -> RenewalAdvice:
+    network = find_namespace_owner(snapshot, secret.cluster, secret.namespace)
     rules = find_certificate_rules(network.platform)
     if rules is None:
         return RenewalAdvice("Request a new certificate, and store it in the Secret.", is_manual=True)
-    return rules.advise_renewal(secret, key, authority=authority, vault=_VAULT.search(network.document) is not None)
+    return rules.advise_renewal(secret.name, key, authority=authority, vault=bool(_VAULT.search(network.document)))
 
 
 #: objects that cert-manager creates for a certificate; a Certificate has the name of its Secret, and the names of the

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import Pending, abbreviate, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, abbreviate, kubectl, locate, locate_cluster
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
 from bevel_tui.diagnosis.knowledge.advice import load_advice
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
-from bevel_tui.diagnosis.object_fields import age, has_available_pod, is_name_server
+from bevel_tui.diagnosis.object_fields import age, has_available_pod, is_name_server, list_objects
 from bevel_tui.records.findings import Facts, Finding, Severity
 from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, ObjectReference
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -20,7 +20,7 @@ WEBHOOK_KINDS = ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration
 #: seconds for which these states are normal
 _NODE, _TERMINATING, _DEFINED, _WEBHOOK, _DNS = 10.0, 60.0, 20.0, 60.0, 60.0
 #: taints of new nodes that a controller or agent removes [kubernetes: cloud-provider/api; Cluster API; CSI and CNI drivers]
-_UNINITIALIZED = re.compile(r"/uninitialized$|/agent-not-ready$")
+_UNINITIALIZED = LazyRegex(r"/uninitialized$|/agent-not-ready$")
 _INITIALIZED = 120.0
 _FREE_UP = "Free up this resource, or add nodes."
 #: the code, the state and the remedy by a node's condition
@@ -48,7 +48,7 @@ def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
     if nodes and all(node.spec.flag("unschedulable") for node in nodes):
         cause = f"All {len(nodes)} nodes in cluster {snapshot.cluster} are cordoned."
         remedy, command = load_advice("uncordon"), kubectl(None, "get nodes")
-        yield make_finding("NODE-CORDONED", snapshot, "Cluster", snapshot.cluster, cause, remedy, command=command)
+        yield locate_cluster(snapshot.cluster).report("NODE-CORDONED", cause, remedy, command=command)
 
 
 def _is_node_problem(snapshot: ClusterSnapshot, condition: ObjectCondition) -> bool:
@@ -72,11 +72,8 @@ def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], c
         explanation = explain("node", condition.message, first)
         cause += f". On {first.name}, {explanation.cause}" if others else f": {explanation.cause}"
         remedy, command = explanation.remedy, explanation.command
-    return make_finding(
+    return locate(snapshot, "Node", first).report(
         code,
-        snapshot,
-        "Node",
-        first,
         f"{cause}.",
         remedy,
         command=command,
@@ -89,11 +86,8 @@ def _report_uninitialized_node(snapshot: ClusterSnapshot, node: KubeObject) -> I
     for taint in node.spec.parts("taints"):
         key = taint.text("key")
         if _UNINITIALIZED.search(key) and age(snapshot, node.created_at) >= _INITIALIZED:
-            yield make_finding(
+            yield locate(snapshot, "Node", node).report(
                 "NODE-UNINIT",
-                snapshot,
-                "Node",
-                node,
                 f"Node {node.name} is not accepting pods: its taint {key} shows that {_taint_remover(key)} has not prepared the node yet.",
                 f"Check the log of {_taint_remover(key)}, which removes the taint when it has finished.",
                 command=kubectl(None, "get pods -A -o wide"),
@@ -115,11 +109,8 @@ def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) 
     affected_nodes = [node for node in nodes if node.name in requesting_nodes] or nodes
     names = [node.name for node in affected_nodes]
     oldest = max(age(snapshot, request.created_at) for request in requests)
-    yield make_finding(
+    yield locate(snapshot, "Node", affected_nodes[0]).report(
         "NODE-CERT",
-        snapshot,
-        "Node",
-        affected_nodes[0],
         f"{len(requests)} certificate requests from kubelets are waiting for approval, the oldest for {oldest:.0f} s: "
         f"{', '.join(names[:5])} cannot use the API server without a certificate.",
         "Check that the requests come from your machines, then approve each request: kubectl --context CONTEXT certificate approve NAME. "
@@ -149,12 +140,9 @@ def report_ending_namespaces(snapshot: ClusterSnapshot, pending: Pending) -> Ite
         if blocked and deleted_for >= _TERMINATING:
             # the discovery of the objects precedes their deletion, and finalizers are the last step
             first = min(blocked, key=lambda c: _BLOCKS.index(c.type) if c.type in _BLOCKS else 0)
-            cause, remedy, command = _held_by(first.type, first.message, space.name)
-            yield make_finding(
+            cause, remedy, command = _explain_blockade(first.type, first.message, space.name)
+            yield locate(snapshot, "Namespace", space).report(
                 "NS-TERMINATING",
-                snapshot,
-                "Namespace",
-                space,
                 f"Namespace {space.name} has been terminating for {deleted_for:.0f} s: {cause}.",
                 remedy,
                 command=kubectl(None, command),
@@ -172,67 +160,57 @@ _BLOCKS = (
     "NamespaceContentRemaining",
 )
 #: an API group with its version, as in "metrics.k8s.io/v1beta1"
-_API = re.compile(r"(?P<group>[a-z0-9-]+(?:\.[a-z0-9-]+)+)/(?P<version>v\d\w*)")
+_API = LazyRegex(r"(?P<group>[a-z0-9-]+(?:\.[a-z0-9-]+)+)/(?P<version>v\d\w*)")
 
 
-def _held_by(kind: str, message: str, space: str) -> tuple[str, str, str]:
+def _explain_blockade(kind: str, message: str, space: str) -> tuple[str, str, str]:
     """Return (cause, remedy, arguments for kubectl) for a condition of a namespace that is being deleted."""
-    if kind in _BLOCKS[:2]:
-        api = _API.search(message)
-        if api is None:
-            return (
-                "the API server cannot list all its APIs",
-                "Repair the APIServices that are not available.",
-                "get apiservices",
-            )
+    if kind in _BLOCKS[:2] and (api := _API.search(message)):
         service = f"{api['version']}.{api['group']}"
         return (
             f"the server for API {api['group']}/{api['version']} is not responding",
             f"Repair the server behind APIService {service}. If its software was uninstalled, delete the APIService.",
             f"get apiservice {service} -o yaml",
         )
-    if kind == "NamespaceDeletionContentFailure":
-        return (
-            f"its objects cannot be deleted ({extract_core_message(message)})",
-            find_remedy(message) or "Remove whatever is blocking the deletion. The deletion then continues.",
-            f"get namespace {space} -o jsonpath={{.status.conditions}}",
-        )
-    return (
-        f"its objects are waiting for their controllers ({extract_core_message(message)})",
+    if kind in _BLOCKS[:2]:
+        remedy = "Repair the APIServices that are not available."
+        return "the API server cannot list all its APIs", remedy, "get apiservices"
+    state = "are waiting for their controllers"
+    remedy = (
         "Start the controller that removes the finalizers. Remove finalizers manually only if this controller no "
-        "longer exists and you no longer need the resources it protects (volumes, load balancers).",
-        f"get namespace {space} -o jsonpath={{.status.conditions}}",
+        "longer exists and you no longer need the resources it protects (volumes, load balancers)."
     )
+    if kind == "NamespaceDeletionContentFailure":
+        state = "cannot be deleted"
+        remedy = find_remedy(message) or "Remove whatever is blocking the deletion. The deletion then continues."
+    cause = f"its objects {state} ({extract_core_message(message)})"
+    return cause, remedy, f"get namespace {space} -o jsonpath={{.status.conditions}}"
 
 
 def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WH-DOWN for webhooks with failure policy Fail whose Service has no ready endpoint."""
-    for kind in WEBHOOK_KINDS:
-        for config in snapshot.of(kind):
-            is_new = age(snapshot, config.created_at) < _WEBHOOK
-            for hook in config.parts("webhooks"):
-                if is_new and not _refused_by(snapshot, hook.text("name")):
-                    continue  # no call has failed, and its pods may still be starting
-                service = ObjectReference(hook.part("service") or hook.part("clientConfig", "service"))
-                if hook.get("failurePolicy", "Fail") == "Fail" and has_no_ready_endpoint(snapshot, service):
-                    yield _report_dead_webhook(snapshot, kind, config, hook, service)
-                    break
+    for kind, config in list_objects(snapshot, WEBHOOK_KINDS):
+        is_new = age(snapshot, config.created_at) < _WEBHOOK
+        for hook in config.parts("webhooks"):
+            if is_new and not _refused_by(snapshot, hook.text("name")):
+                continue  # no call has failed, and its pods may still be starting
+            service = ObjectReference(hook.part("service") or hook.part("clientConfig", "service"))
+            if hook.get("failurePolicy", "Fail") == "Fail" and has_no_ready_endpoint(snapshot, service):
+                yield _report_dead_webhook(snapshot, locate(snapshot, kind, config), hook, service)
+                break
 
 
 def _report_dead_webhook(
-    snapshot: ClusterSnapshot, kind: str, config: KubeObject, hook: JsonView, service: ObjectReference
+    snapshot: ClusterSnapshot, config: ClusterItem, hook: JsonView, service: ObjectReference
 ) -> Finding:
     state, command = "has no ready endpoint", kubectl(service.namespace, "get pods,endpointslices")
     remedy = "Start the webhook's pods, or delete the configuration if the software was uninstalled."
     if snapshot.find("Service", service.namespace, service.name) is None:
-        state, command = "does not exist", kubectl(None, f"describe {kind.lower()} {config.name}")
+        state, command = "does not exist", config.kubectl("describe")
         remedy = "The webhook's software was uninstalled. Delete the webhook configuration, or reinstall the software."
     groups = [group for rule in hook.parts("rules") for group in rule.texts("apiGroups")] or ["*"]
-    return make_finding(
+    return config.report(
         "WH-DOWN",
-        snapshot,
-        kind,
-        config,
         f"Webhook {hook.text('name')} has no ready pod: Service {service.namespace}/{service.name} {state}.",
         remedy,
         command=command,
@@ -264,11 +242,8 @@ def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
         bad = _find_failed_condition(definition)
         # conflicting names are permanent; the other condition becomes true within seconds
         if bad and (old >= _DEFINED or bad.type == "NamesAccepted"):
-            yield make_finding(
+            yield locate(snapshot, "CustomResourceDefinition", definition).report(
                 "CRD-NOTREADY",
-                snapshot,
-                "CustomResourceDefinition",
-                definition,
                 f"{definition.name} is not established.",
                 "Remove the conflicting definition.",
                 command=kubectl(None, f"describe crd {definition.name}"),
@@ -279,11 +254,8 @@ def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
         service = definition.spec.part_as(ObjectReference, "conversion", "service")
         has_webhook = definition.spec.text("conversion", "strategy") == "Webhook"
         if has_webhook and old >= _WEBHOOK and has_no_ready_endpoint(snapshot, service):
-            yield make_finding(
+            yield locate(snapshot, "CustomResourceDefinition", definition).report(
                 "CRD-CONVERSION",
-                snapshot,
-                "CustomResourceDefinition",
-                definition,
                 f"Objects of type {definition.name} cannot be converted: Service {service.namespace}/{service.name} has no ready endpoint.",
                 "Start the conversion webhook's Deployment.",
                 command=kubectl(service.namespace, "get deployments,pods"),
@@ -311,13 +283,12 @@ def ready_addresses(snapshot: ClusterSnapshot, where: str, called: str) -> int:
 
 @cache_in_snapshot
 def _count_ready_endpoints(snapshot: ClusterSnapshot) -> Counter[tuple[str | None, str | None]]:
+    """An endpoint without the condition is ready [kubernetes: discovery/v1, EndpointConditions]."""
     return Counter(
         (piece.namespace, piece.labels.get("kubernetes.io/service-name"))
         for piece in snapshot.of("EndpointSlice")
         for endpoint in piece.parts("endpoints")
-        if endpoint.part("conditions").get(
-            "ready", True
-        )  # nil means ready [kubernetes: discovery/v1, EndpointConditions]
+        if endpoint.part("conditions").get("ready", True)
     )
 
 
@@ -328,11 +299,8 @@ def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
         is_stopped = deployment.replicas == 0  # it reports itself as available then
         down = available.is_false and age(snapshot, available.changed_at) >= _DNS
         if is_stopped or (down and not has_available_pod(deployment)):
-            yield make_finding(
+            yield locate(snapshot, "Deployment", deployment).report(
                 "CLUSTER-DNS",
-                snapshot,
-                "Deployment",
-                deployment,
                 f"The DNS server in cluster {snapshot.cluster} is not running.",
                 "Check its pods.",
                 command=kubectl("kube-system", "get pods -l k8s-app=kube-dns"),

@@ -6,16 +6,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.messages.main_error import find_main_error
-from bevel_tui.diagnosis.object_fields import events_about, quote, read_log
+from bevel_tui.diagnosis.object_fields import events_about, quote, read_logs
 from bevel_tui.diagnosis.relations.awaited_controllers import list_actors
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_ACCOUNT
 from bevel_tui.records.findings import Finding
@@ -24,9 +25,9 @@ from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: provisioners name a volume after the uid of its claim, and their helper pods after the volume
-_VOLUME = re.compile(r"pvc-[0-9a-f-]{36}")
+_VOLUME = LazyRegex(r"pvc-[0-9a-f-]{36}")
 #: external-dns logs the zones that it has found, and at the level debug the records without one [external-dns: provider/aws/aws.go]
-_ZONES = re.compile(
+_ZONES = LazyRegex(
     r"record filter for domains: \[(?P<zones>[^\]]*)\]|Skipping record (?P<host>\S+) because no hosted zone"
 )
 
@@ -34,20 +35,15 @@ _ZONES = re.compile(
 def report_programs_without_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WL-CREATE from the condition ReplicaFailure, in namespaces whose ReplicaSets and events are not read."""
     for workload in snapshot.of("Deployment"):
-        if snapshot.covers(workload.namespace) or workload.ready_replicas:
-            continue
         failure = workload.condition("ReplicaFailure")
-        if not failure.is_true:
+        if snapshot.covers(workload.namespace) or workload.ready_replicas or not failure.is_true:
             continue
         message = failure.message or failure.reason
         remedy: str = find_remedy(message) or UNKNOWN_EVENT
         if account := MISSING_ACCOUNT.search(message):
             remedy = f"Create ServiceAccount {account['name']} in namespace {workload.namespace}, as described in the program's installation guide."
-        yield make_finding(
+        yield locate(snapshot, "Deployment", workload).report(
             "WL-CREATE",
-            snapshot,
-            "Deployment",
-            workload,
             f"Deployment {workload.name} cannot create its pods: {extract_core_message(message)}.",
             remedy,
             command=kubectl(workload.namespace, f"describe deployment {workload.name}"),
@@ -81,15 +77,10 @@ def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     """Report PVC-PROV for the failed helper pods of pending claims."""
     for claim in snapshot.of("PersistentVolumeClaim"):
         for pod in find_failed_helpers(snapshot, claim):
-            errors: list[str] = []
-            for container in pod.all_statuses:
-                errors += select_error_lines(read_log(snapshot, pod, container.name))
+            errors = [line for log in read_logs(snapshot, pod).values() for line in select_error_lines(log)]
             error = quote(find_main_error(errors))
-            yield make_finding(
+            yield locate(snapshot, "Pod", pod).report(
                 "PVC-PROV",
-                snapshot,
-                "Pod",
-                pod,
                 f"The storage driver's helper pod for the claim {claim.name} has failed"
                 + (f": {error}" if error else "."),
                 NO_REMEDY + " The storage driver's configuration defines the helper pod and its setup script.",
@@ -105,27 +96,19 @@ def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
     services = [service for service in snapshot.of("Service") if snapshot.covers(service.namespace)]
     hosts = [host for service in services for host in announced(service)]
     for key, lines in snapshot.logs.items():
-        match = _find_last_zones(lines)
+        match = _ZONES.search_lines(reversed(lines))
         if match is None:
             continue
         if skipped_hosts := [host for host in hosts if _is_skipped(host, match)]:
             pod_namespace, pod_name, _ = key.split("/")
-            yield make_finding(
+            yield ClusterItem(snapshot.cluster, "Pod", pod_namespace, pod_name).report(
                 "POD-LOG",
-                snapshot,
-                "Pod",
-                pod_name,
                 f"external-dns is running, but finds no matching zone for {skipped_hosts[0]}.",
                 "Check that the zone exists in the account that external-dns uses, and that its filters select the zone. "
                 "--domain-filter must match the name of the zone, not only a subdomain in it.",
-                where=pod_namespace,
                 command=kubectl(pod_namespace, f"describe pod {pod_name}"),
                 evidence=(match.string,),
             )
-
-
-def _find_last_zones(lines: Sequence[str]) -> re.Match[str] | None:
-    return next((match for match in map(_ZONES.search, reversed(lines)) if match), None)
 
 
 def _is_skipped(host: str, zones_match: re.Match[str]) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import bevel_tui_command, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, bevel_tui_command
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -18,11 +18,8 @@ def report_exposed_organizations(snapshot: Snapshot) -> Iterator[Finding]:
     groups = group_pairs(((check.cluster, check.facts.get("organization", check.target)), check) for check in exposures)
     for (cluster, organization), results in groups.items():
         command = next((result.command for result in results if result.command), None)
-        yield make_finding(
+        yield ClusterItem(cluster, "Organization", "", organization).report(
             "EXPOSED",
-            cluster,
-            "Organization",
-            organization,
             f"Organization {organization} exposes more than it needs to.",
             " ".join(dict.fromkeys(result.remedy for result in results if result.remedy)),
             command=command and _use_stored_preset(snapshot, cluster, organization, command),

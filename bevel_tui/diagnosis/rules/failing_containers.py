@@ -6,18 +6,21 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import Pending, end_sentence, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, end_sentence, kubectl, locate
+from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN, compose_advice, load_advice
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint, is_error, select_error_lines
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_local_connection
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message, find_meaning, report_message
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import (
+    FRESH,
     age,
     blame_node,
-    events_about,
     find_container,
+    list_recent_events,
     quote,
     read_log,
     workload_of,
@@ -28,20 +31,19 @@ from bevel_tui.platforms.common.pod_policy import NODE_ROLE, find_purpose
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.pods import RESOURCE_FIELDS
-from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
 from bevel_tui.records.text.quantities import number
 
 #: number of failures after which a container no longer counts as waiting for another object
 TRIES = 3
-#: seconds: time for which a running pod may be unready; maximum age of current events; additional time after the
-#: grace period
-UNREADY, FRESH, GONE = 180.0, 600.0, 120.0
+#: seconds for which a running pod may be unready, and that a deleted pod gets after its grace period
+UNREADY, GONE = 180.0, 120.0
 #: whether a sandbox fails because of its network or because of the container runtime
-_NETWORK = re.compile(r"\bnetwork\b|\bcni\b|hostport", re.IGNORECASE)
+_NETWORK = LazyRegex(r"(?i)\bnetwork\b|\bcni\b|hostport")
 #: kubelet: kuberuntime_manager.go, "Container %s failed liveness probe, will be restarted"
-_PROBE_KILL = re.compile(r"\b(?P<probe>liveness|startup) probe")
+_PROBE_KILL = LazyRegex(r"\b(?P<probe>liveness|startup) probe")
 _FAILED_STOPS = frozenset({"FailedKillPod", "FailedPreStopHook"})
-_PROBE_TIMEOUT = re.compile(r"deadline exceeded|time(?:d )?out", re.IGNORECASE)
+_PROBE_TIMEOUT = LazyRegex(r"(?i)deadline exceeded|time(?:d )?out")
 _CHECK_SLOW_PROBE = (
     "If the program is responding too slowly, raise its container's CPU and memory limits, check its disk, or "
     "raise the probe's timeoutSeconds. If the program is idle, check that the node can connect to the pod "
@@ -55,14 +57,14 @@ _TRACE_SCRIPT = (
     "No log output is available. If the log is empty, run the container's start script with sh -x to find the command that fails. "
     "Scripts often fail when they change files from a ConfigMap or Secret, which are read-only."
 )
-_UNHEALTHY_ANSWER = re.compile(r"\s5\d\d\b|\bnot (?:ready|live|healthy)\b")
-_WRONG_PATH = re.compile(r"statuscode: 404")
-_REFUSED_PROBE = re.compile(r"dial tcp (?!127\.)\S+:(?P<port>\d+): connect: connection refused")
-_LISTENING = re.compile(r"\blistening (?:on|at):? (?:\w+://)?([\w.:\[\]]*:\d{2,5})\b", re.IGNORECASE)
+_UNHEALTHY_ANSWER = LazyRegex(r"\s5\d\d\b|\bnot (?:ready|live|healthy)\b")
+_WRONG_PATH = LazyRegex(r"statuscode: 404")
+_REFUSED_PROBE = LazyRegex(r"dial tcp (?!127\.)\S+:(?P<port>\d+): connect: connection refused")
+_LISTENING = LazyRegex(r"(?i)\blistening (?:on|at):? (?:\w+://)?([\w.:\[\]]*:\d{2,5})\b")
 #: reasons of warnings that do not explain why a container exits
 _HARMLESS = frozenset({"DNSConfigForming", "FailedToRetrieveImagePullSecret", "ProbeWarning", *_FAILED_STOPS})
 #: programs that reserve memory for every file that they may open, and the seconds within which they do so
-_SIZED_BY_FILES, _STARTING = re.compile(r"haproxy|couchdb|mysql|rabbitmq"), 30.0
+_SIZED_BY_FILES, _STARTING = LazyRegex(r"haproxy|couchdb|mysql|rabbitmq"), 30.0
 _KILLED = 137
 #: exit codes of programs that could not write a last message: 128 plus the number of a signal [signal(7)]
 _SIGNALS = {
@@ -76,64 +78,74 @@ _SIGNALS = {
 def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-CRASH, POD-INIT, POD-OOM and POD-START."""
     for pod in snapshot.of("Pod"):
-        if pod.has_ended:
+        for finding in _report_pod(snapshot, pod, TRIES):
+            # init containers may wait for keys or certificates that are still to be created
+            may_wait = any(ref.namespace == pod.namespace and ref.kind in {"Secret", "ConfigMap"} for ref in pending)
+            yield (
+                finding.model_copy(update={"severity": "info"}) if may_wait and finding.code == "POD-INIT" else finding
+            )
+
+
+def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
+    """Report the same at the first failure of a node without which its ledger has stopped. Nothing waits for others then."""
+    for state in (state for network in snapshot.networks for state in judge_health(snapshot, network).culprits):
+        cluster = snapshot.cluster(state.cluster)
+        if cluster is None or state.pod:  # a pod that has been ready since its last failure has another problem
             continue
-        findings = [
-            finding for status in pod.all_statuses if (finding := _report_container(snapshot, pending, pod, status))
-        ]
-        if len(findings) > 1:  # a container that does not reach another one in its pod fails because of that one
-            findings.sort(key=lambda finding: states_failed_local_connection(finding.facts.quotation))
-        yield from findings[:1]
+        for pod in cluster.of("Pod"):
+            kind, name = workload_of(cluster, pod, "Pod")
+            if object_key(kind, pod.namespace, name) in state.workloads:
+                yield from _report_pod(cluster, pod, 1)
 
 
-def _report_container(
-    snapshot: ClusterSnapshot, pending: Pending, pod: Pod, container: ContainerStatus
-) -> Finding | None:
+def _report_pod(snapshot: ClusterSnapshot, pod: Pod, tries: int) -> list[Finding]:
+    """At most one finding. A container that does not reach another one in its pod fails because of that one."""
+    statuses = () if pod.has_ended else pod.all_statuses
+    findings = filter(None, (_report_container(snapshot, pod, status, tries) for status in statuses))
+    return sorted(findings, key=lambda finding: states_failed_local_connection(finding.facts.quotation))[:1]
+
+
+def _report_container(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, tries: int) -> Finding | None:
     ended = _find_last_end(container)
-    if _has_start_error(container):
+    was_refused = ended.reason in {"StartError", "ContainerCannotRun"} and not container.is_ready
+    if was_refused or container.waiting.reason in {"RunContainerError", "StartError"}:
         message = ended.message or container.waiting.message  # a back-off message only describes the next attempt
         return report_message("start", snapshot, pod, message, f"Container {container.name} cannot be started")
     fails_repeatedly = container.restarts >= TRIES and age(snapshot, ended.finished_at) < FRESH
     if ended.reason == "OOMKilled" and (not container.is_ready or fails_repeatedly):
         return report_memory_kill(snapshot, pod, container)
-    return _report_crash(snapshot, pending, pod, container) if _keeps_crashing(snapshot, pod, container) else None
+    return _report_crash(snapshot, pod, container) if _keeps_crashing(snapshot, pod, container, tries) else None
 
 
-def _has_start_error(container: ContainerStatus) -> bool:
-    was_refused = _find_last_end(container).reason in {"StartError", "ContainerCannotRun"} and not container.is_ready
-    return was_refused or container.waiting.reason in {"RunContainerError", "StartError"}
-
-
-def _keeps_crashing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> bool:
-    if not has_failed_last_run(container) or count_failures(container) < TRIES:
+def _keeps_crashing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, tries: int) -> bool:
+    if not has_failed_last_run(container) or count_failures(container) < tries:
         return False
     if pod.phase == "Running" and _find_probe_kill(snapshot, pod) is not None:
         return False  # POD-LIVENESS
     return container.waiting.reason == "CrashLoopBackOff" or not (container.running and container.is_ready)
 
 
-def _report_crash(snapshot: ClusterSnapshot, pending: Pending, pod: Pod, container: ContainerStatus) -> Finding:
+def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
     exit_code, log = _find_last_end(container).exit_code, read_log(snapshot, pod, container.name)
-    lines, warning = select_error_lines(log), find_unusual_warning(snapshot, pod)
+    lines, warning, count = select_error_lines(log), find_unusual_warning(snapshot, pod), count_failures(container)
     reason, remedy = _explain_crash(exit_code, lines, warning)
-    arguments = f"logs {pod.name} -c {container.name} --previous"
+    arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.restarts else "")
     if not (exit_code or lines or warning):  # Besu does so [besu: RocksDBTransaction, System.exit(0)]
         remedy, arguments = _CHECK_FULL_DISK, f"delete pod {pod.name}"
     elif not log and not reason:
         remedy = _TRACE_SCRIPT
-    is_init = container in pod.init_statuses
-    code, title = ("POD-INIT", "Init container") if is_init else ("POD-CRASH", "Container")
-    cause = f"{title} {container.name} fails repeatedly (exit code {exit_code}, {count_failures(container)} times)"
-    return make_finding(
+    code, title = ("POD-INIT", "Init container") if container in pod.init_statuses else ("POD-CRASH", "Container")
+    failure = (
+        f"fails repeatedly (exit code {exit_code}, {count} times)"
+        if count > 1
+        else f"has failed (exit code {exit_code})"
+    )
+    return locate(snapshot, "Pod", pod).report(
         code,
-        snapshot,
-        "Pod",
-        pod,
-        f"{cause}: {reason}" if reason else f"{cause}.",
+        f"{title} {container.name} {failure}" + (f": {reason}" if reason else "."),
         remedy,
         command=kubectl(pod.namespace, arguments),
         evidence=(*lines, warning),
-        severity="info" if is_init and _something_comes(pending, pod.namespace) else None,
         facts=Facts(quotation=reason),
     )
 
@@ -170,11 +182,8 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
     if _SIZED_BY_FILES.search(status.image) and 0 <= lifetime < _STARTING:
         remedy = load_advice("lower-file-limit") + " If that limit is already low, give the container more memory."
         arguments = ""
-    return make_finding(
+    return locate(snapshot, "Pod", pod).report(
         "POD-OOM",
-        snapshot,
-        "Pod",
-        pod,
         f"Container {container} was killed because {reason}.",
         remedy,
         command=kubectl(pod.namespace, arguments or f"describe pod {pod.name}"),
@@ -185,7 +194,7 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
 
 def find_unusual_warning(snapshot: ClusterSnapshot, pod: Pod) -> str:
     """The newest warning about a pod that no rule evaluates, with its reason. Empty if there is none."""
-    for event in _recent_events(snapshot, pod):
+    for event in list_recent_events(snapshot, pod, "Pod"):
         if event.type == "Warning" and event.reason not in JUDGED | _HARMLESS:
             return quote(f"{event.reason}: {event.message}")
     return ""
@@ -215,11 +224,6 @@ def count_failures(container: ContainerStatus) -> int:
     return container.restarts + 1 if is_down else container.restarts
 
 
-def _something_comes(pending: Pending, pod_namespace: str | None) -> bool:
-    """Whether keys or certificates are still to be created in the namespace, so that init containers may wait."""
-    return any(ref.namespace == pod_namespace and ref.kind in {"Secret", "ConfigMap"} for ref in pending)
-
-
 def _find_memory_limit(pod: Pod, container: str) -> str:
     return find_container(pod, container).text("resources", "limits", "memory")
 
@@ -237,20 +241,20 @@ def _more_memory(snapshot: ClusterSnapshot, pod: Pod, container: str) -> str:
     kind, workload_name = workload_of(snapshot, pod, "Pod")
     if not size or kind not in {"StatefulSet", "Deployment"}:
         return ""
-    target = f"{kind.lower()} {workload_name} -c {container}"
-    return f"set resources {target} --limits=memory={size * 2 / 2**20:.0f}Mi"
+    return f"set resources {kind.lower()} {workload_name} -c {container} --limits=memory={size * 2 / 2**20:.0f}Mi"
 
 
 def _find_probe_kill(snapshot: ClusterSnapshot, pod: Pod) -> re.Match[str] | None:
     """The kubelet's latest message that it restarts a container because of a probe. Group `probe` has its kind."""
-    for event in _recent_events(snapshot, pod):
-        if event.reason == "Killing" and (match := _PROBE_KILL.search(event.message)):
-            return match
-    return None
+    return _PROBE_KILL.search_lines(event.message for event in _list_events(snapshot, pod, "Killing"))
+
+
+def _list_events(snapshot: ClusterSnapshot, pod: Pod, *reasons: str) -> list[KubeEvent]:
+    return [event for event in list_recent_events(snapshot, pod, "Pod") if event.reason in reasons]
 
 
 def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str]) -> Finding:
-    failures = (event.message for event in _list_probe_failures(snapshot, pod))
+    failures = (event.message for event in _list_events(snapshot, pod, "Unhealthy"))
     own_failures = [message for message in failures if message.lower().startswith(kill["probe"])]
     result = f": {_probe_result(own_failures[0])}" if own_failures else ""
     details, remedy, errors = _explain_probe_failure(snapshot, pod, own_failures[0] if own_failures else "")
@@ -262,11 +266,8 @@ def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str])
             "probe's initialDelaySeconds or failureThreshold. If it had started, compare the probe's port and "
             "path with the program's settings."
         )
-    return make_finding(
+    return locate(snapshot, "Pod", pod).report(
         "POD-LIVENESS",
-        snapshot,
-        "Pod",
-        pod,
         f"Pod {pod.name} is being restarted because its {kill['probe']} probe is failing{result}.{details}",
         remedy,
         command=kubectl(pod.namespace, f"describe pod {pod.name}"),
@@ -326,19 +327,6 @@ def _list_other_addresses(log: list[str], port: str) -> list[str]:
     return [] if has_port or any(map(is_error, log)) else addresses
 
 
-def _recent_events(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[KubeEvent]:
-    """Recent events about a pod, newest first."""
-    for event in reversed(events_about(snapshot, pod, "Pod")):
-        event_time = event.last_seen_at
-        if event_time is not None and snapshot.now - event_time < FRESH:
-            yield event
-
-
-def _is_about_ready_container(event: KubeEvent, pod: Pod) -> bool:
-    path = event.subject.text("fieldPath")  # such as spec.containers{proxy}
-    return any(container.is_ready and path.endswith(f"{{{container.name}}}") for container in pod.all_statuses)
-
-
 #: seconds of readiness after which a restart is over; restarts from which it is still worth a warning
 _RECOVERED, _REPEATED_KILLS = 45.0, 3
 
@@ -351,26 +339,21 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
         restarts = max((container.restarts for container in pod.all_statuses), default=0)
         ready = pod.condition("Ready")
         if restarts and (kill := _find_probe_kill(snapshot, pod)):
-            yield from _report_restarts(snapshot, pod, kill, restarts)
+            finding = _report_probe_kill(snapshot, pod, kill)
+            if not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERED):
+                yield finding
+            elif restarts >= _REPEATED_KILLS:
+                warning = finding.model_copy(update={"severity": "warning"})
+                yield warning.with_facts(replace(finding.facts, is_from_ready_pod=True))
         elif ready.is_false and (unready_for := age(snapshot, ready.changed_at)) >= UNREADY:
             yield from _report_failing_probe(snapshot, pod, unready_for)
 
 
-def _list_probe_failures(snapshot: ClusterSnapshot, pod: Pod) -> list[KubeEvent]:
-    return [event for event in _recent_events(snapshot, pod) if event.reason == "Unhealthy"]
-
-
-def _report_restarts(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str], restarts: int) -> Iterator[Finding]:
-    finding = _report_probe_kill(snapshot, pod, kill)
-    if not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERED):
-        yield finding
-    elif restarts >= _REPEATED_KILLS:
-        warning = finding.model_copy(update={"severity": "warning"})
-        yield warning.with_facts(replace(finding.facts, is_from_ready_pod=True))
-
-
 def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: float) -> Iterator[Finding]:
-    events = (event for event in _list_probe_failures(snapshot, pod) if not _is_about_ready_container(event, pod))
+    ready_paths = tuple(f"{{{one.name}}}" for one in pod.all_statuses if one.is_ready)  # as in spec.containers{proxy}
+    events = (
+        e for e in _list_events(snapshot, pod, "Unhealthy") if not e.subject.text("fieldPath").endswith(ready_paths)
+    )
     failures = [event.message for event in events if event.message.startswith(("Readiness probe", "Startup probe"))]
     if not failures:
         return
@@ -383,11 +366,8 @@ def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: floa
         general_remedy = UNKNOWN
     elif _PROBE_TIMEOUT.search(failures[0]):
         general_remedy = _CHECK_SLOW_PROBE
-    yield make_finding(
+    yield locate(snapshot, "Pod", pod).report(
         "POD-PROBE",
-        snapshot,
-        "Pod",
-        pod,
         f"Pod {pod.name} is running, but is still not ready after {unready_for:.0f} s: {result}.{details}",
         remedy or general_remedy,
         command=kubectl(pod.namespace, f"logs {pod.name} --all-containers"),
@@ -403,21 +383,14 @@ def _probe_result(message: str) -> str:
 def report_sandbox_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-SANDBOX from FailedCreatePodSandBox events about pods without a sandbox."""
     for pod in snapshot.of("Pod"):
-        if pod.phase != "Pending" or pod.is_being_deleted or not _lacks_sandbox(pod):
+        if pod.phase != "Pending" or pod.is_being_deleted or pod.condition("PodReadyToStartContainers").is_true:
             continue
-        for event in _recent_events(snapshot, pod):
-            if event.reason == "FailedCreatePodSandBox":
+        if {container.waiting.reason for container in pod.all_statuses} <= {"ContainerCreating", "PodInitializing"}:
+            for event in _list_events(snapshot, pod, "FailedCreatePodSandBox")[:1]:
                 part = "network" if _NETWORK.search(event.message) else "sandbox"
-                effect = f"The {part} for pod {pod.name} cannot be set up"
-                yield report_message("network", snapshot, pod, event.message, effect)
-                break
-
-
-def _lacks_sandbox(pod: Pod) -> bool:
-    reasons = {container.waiting.reason for container in pod.all_statuses}
-    return (
-        reasons <= {"ContainerCreating", "PodInitializing"} and not pod.condition("PodReadyToStartContainers").is_true
-    )
+                yield report_message(
+                    "network", snapshot, pod, event.message, f"The {part} for pod {pod.name} cannot be set up"
+                )
 
 
 def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -433,22 +406,18 @@ def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
 
 def _report_terminating_pod(snapshot: ClusterSnapshot, pod: Pod, overdue: float) -> Finding:
     finalizers = pod.meta.texts("finalizers")
-    failures = [event for event in _recent_events(snapshot, pod) if event.reason in _FAILED_STOPS]
     cause = f"Pod {pod.name} should have been deleted {overdue:.0f} s ago"
     remedy = (
         "Check the kubelet and the container runtime on the pod's node. Force the deletion only if that machine is permanently "
         "shut down. Otherwise, two pods could write to the same volume and damage its data."
     )
-    if failures:
+    if failures := _list_events(snapshot, pod, *_FAILED_STOPS):
         cause += f": {quote(extract_core_message(failures[0].message))}"
     elif finalizers:
         cause += f": it still has the finalizer {finalizers[0]}"
         remedy = f"First check the controller that removes this finalizer. {remedy}"
-    return make_finding(
+    return locate(snapshot, "Pod", pod).report(
         "POD-TERMINATING",
-        snapshot,
-        "Pod",
-        pod,
         f"{cause}.",
         remedy,
         command=kubectl(pod.namespace, f"describe pod {pod.name}"),
@@ -470,13 +439,11 @@ def report_tiny_memory_limits(snapshot: ClusterSnapshot, pending: Pending) -> It
             limit = _find_memory_limit(pod, entry.name)
             if not 0 < (number(limit) or 0) < _MINIMUM_MEMORY:
                 continue
-            reasons = {event.reason for event in _recent_events(snapshot, pod)}
-            if has_failed_last_run(entry) or reasons & {"FailedCreatePodSandBox", "FailedCreatePodContainer"}:
-                yield make_finding(
+            if has_failed_last_run(entry) or _list_events(
+                snapshot, pod, "FailedCreatePodSandBox", "FailedCreatePodContainer"
+            ):
+                yield locate(snapshot, "Pod", pod).report(
                     "POD-CFG",
-                    snapshot,
-                    "Pod",
-                    pod,
                     f"Container {entry.name} cannot run: its memory limit of {limit} is less than 4 MiB.",
                     compose_advice(
                         "Correct the memory limit in <<chart-values>>. Use the unit Mi or Gi: a number without a unit means bytes, and m "

@@ -7,14 +7,20 @@ finding explains.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message, report_message
-from bevel_tui.diagnosis.object_fields import age, blame_node, events_about, has_address
+from bevel_tui.diagnosis.object_fields import (
+    age,
+    blame_node,
+    has_address,
+    list_objects,
+    list_recent_events,
+)
 from bevel_tui.diagnosis.relations.rollouts import is_replaced
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, SECRET_STORES
 from bevel_tui.diagnosis.rules.dependencies import ISSUERS, RELATED
@@ -22,7 +28,6 @@ from bevel_tui.diagnosis.rules.storage import has_requested_size
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import (
-    ContainerStatus,
     KubeEvent,
     KubeObject,
     KubeService,
@@ -35,9 +40,8 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: codes of this module; `diagnose` drops their findings if others explain them
 CODES = frozenset({"EVENT", "CONDITION", "POD-STATE"})
-#: seconds: maximum age of current warnings; time for which an object may have a problem; time after which the problem
-#: is an error
-_FRESH, _PATIENCE, _LASTING = 600.0, 60.0, 180.0
+#: seconds for which an object may have a problem, and after which the problem is an error
+_PATIENCE, _LASTING = 60.0, 180.0
 #: minimum number of a warning's occurrences if the object's state is unknown
 _OFTEN = 3
 #: reasons of warnings that only describe waits and retries, or that other rules evaluate
@@ -68,18 +72,18 @@ _CONTAINERS = frozenset({"", "ContainersNotReady", "PodCompleted", "PodFailed", 
 _COMING = frozenset({"ContainerCreating", "PodInitializing", "CrashLoopBackOff", ""})
 #: conditions that are true for a healthy node; all others are problems if they are true [kubernetes: nodes, status;
 #: node-problem-detector; the node monitoring agent of EKS; etcd's of K3s and RKE2]
-_GOOD = re.compile(r"(?:Ready|Voter|Healthy|Available|Initialized)$")
+_GOOD = LazyRegex(r"(?:Ready|Voter|Healthy|Available|Initialized)$")
 #: conditions with their own rules
 _KNOWN = frozenset({"Ready", "MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"})
 #: conditions that show a problem if they are true, by kind
 _BAD = {
-    "PersistentVolumeClaim": re.compile(
+    "PersistentVolumeClaim": LazyRegex(
         r"(?:Resize|Expansion|Modify\w*)(?:Error|Failed|Infeasible)$|^FileSystemResizePending$"
     ),
-    "Service": re.compile(r"Error$|NotSupported$"),
+    "Service": LazyRegex(r"Error$|NotSupported$"),
 }
 #: a Certificate's condition keeps the reason for the issuance, also if the issuance fails [cert-manager: certificates/policies]
-_ISSUING = re.compile(
+_ISSUING = LazyRegex(
     r"Issuing certificate as |Existing (?:issued Secret|private key) is not up to date|Fields on existing CertificateRequest"
 )
 _WATCHED = (
@@ -103,24 +107,27 @@ _WATCHED = (
 )
 
 
-def report_warning_events(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unnamed_problems(snapshot: ClusterSnapshot) -> list[Finding]:
+    """Report the warnings and error states of the networks' objects and of the nodes."""
+    findings = (*_report_warning_events(snapshot), *_report_error_conditions(snapshot), *_report_pod_states(snapshot))
+    return [f for f in {f.id: f for f in findings}.values() if snapshot.covers(f.namespace) or f.kind == "Node"]
+
+
+def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[Finding]:
     """Report EVENT for objects whose last event is a warning, and which do not work or whose state is unknown."""
     for kind, obj in _list_warned_objects(snapshot):
         warning, broken_for = _recent_warning(snapshot, obj, kind), _measure_outage(snapshot, kind, obj)
         if warning is None or not (warning.count >= _OFTEN if broken_for is None else broken_for >= _PATIENCE):
             continue
         message = warning.message or warning.reason
-        yield make_finding(
-            "EVENT",
-            snapshot,
-            kind,
-            obj,
-            f"{kind} {obj.name}: {extract_core_message(message)}.",
-            find_remedy(message) or UNKNOWN_EVENT,
-            command=kubectl(obj.namespace, f"describe {kind.lower()} {obj.name}"),
-            evidence=(f"{warning.reason}: {message}",),
-            severity="error" if broken_for and broken_for >= _LASTING else "warning",
-        )
+        finding = _report_words("EVENT", locate(snapshot, kind, obj), f"{kind} {obj.name}", warning.reason, message)
+        yield finding.model_copy(update={"severity": "error" if (broken_for or 0.0) >= _LASTING else "warning"})
+
+
+def _report_words(code: str, item: ClusterItem, subject: str, reason: str, message: str, remedy: str = "") -> Finding:
+    """The finding for the words of the cluster, which follow the `subject` in its cause."""
+    cause, remedy = f"{subject}: {extract_core_message(message)}.", remedy or find_remedy(message) or UNKNOWN_EVENT
+    return item.report(code, cause, remedy, command=item.kubectl("describe"), evidence=(f"{reason}: {message}",))
 
 
 def _list_warned_objects(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject]]:
@@ -139,14 +146,8 @@ def _list_warned_objects(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeO
 
 def _recent_warning(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> KubeEvent | None:
     """The newest event about an object if it is a recent warning. A later normal event shows progress."""
-    for event in reversed(events_about(snapshot, obj, kind)):
-        event_time = event.last_seen_at
-        if event_time is None or snapshot.now - event_time > _FRESH:
-            return None
-        if event.reason in JUDGED:
-            continue
-        return event if event.type == "Warning" else None
-    return None
+    newest = next((event for event in list_recent_events(snapshot, obj, kind) if event.reason not in JUDGED), None)
+    return newest if newest and newest.type == "Warning" else None
 
 
 def _measure_outage(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> float | None:
@@ -170,7 +171,7 @@ def _is_working(kind: str, obj: KubeObject) -> bool | None:
     return has_address(obj) if isinstance(obj, KubeService) and obj.type == "LoadBalancer" else None
 
 
-def report_error_conditions(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def _report_error_conditions(snapshot: ClusterSnapshot) -> Iterator[Finding]:
     """Report CONDITION for error states without a rule: problems of nodes, claims that are not resized, routes with
     errors, and objects of cert-manager and of the operators for Secrets."""
     for kinds, list_errors in (
@@ -180,9 +181,10 @@ def report_error_conditions(snapshot: ClusterSnapshot, pending: Pending) -> Iter
         ((*SECRET_DEFINITIONS, *SECRET_STORES), _list_secret_errors),
         (("Mapping", "TCPMapping", "Host", "Listener"), _list_route_errors),
     ):
-        for kind in kinds:
-            for obj in snapshot.of(kind):
-                yield from (_report_condition(snapshot, kind, obj, error) for error in list_errors(snapshot, kind, obj))
+        for kind, obj in list_objects(snapshot, kinds):
+            yield from (
+                _report_condition(locate(snapshot, kind, obj), error) for error in list_errors(snapshot, kind, obj)
+            )
 
 
 def _list_node_errors(snapshot: ClusterSnapshot, kind: str, node: KubeObject) -> Iterator[ObjectCondition]:
@@ -199,20 +201,14 @@ def _list_lasting_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) 
 
 
 def _list_certificate_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
-    state = obj.status.text("state") or "not ready"
+    state, issuing = obj.status.text("state") or "not ready", obj.condition("Issuing")
     if obj.is_ready or state in {"valid", "ready"}:
         return
     message = obj.condition("Denied").message or obj.status.text("reason") or obj.condition("Ready").message
-    if _ISSUING.match(message):
-        message = _find_issuing_error(snapshot, kind, obj) or message
+    if _ISSUING.match(message) and (failure := issuing if issuing.is_false else _recent_warning(snapshot, obj, kind)):
+        message = failure.message or message
     if message:
         yield ObjectCondition({"type": "state", "status": state, "message": message})
-
-
-def _find_issuing_error(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> str:
-    issuing = obj.condition("Issuing")
-    failure = issuing if issuing.is_false else _recent_warning(snapshot, obj, kind)
-    return failure.message if failure else ""
 
 
 def _list_secret_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
@@ -227,27 +223,18 @@ def _list_route_errors(snapshot: ClusterSnapshot, kind: str, route: KubeObject) 
         yield ObjectCondition({"type": "state", "status": "Error", "message": message})
 
 
-def _report_condition(snapshot: ClusterSnapshot, kind: str, obj: KubeObject, condition: ObjectCondition) -> Finding:
-    message = condition.message or condition.reason or "no reason was given"
-    if kind == "Node":
+def _report_condition(item: ClusterItem, condition: ObjectCondition) -> Finding:
+    remedy: str = find_remedy(condition.message) or UNKNOWN_EVENT
+    if item.kind == "Node":
         remedy = "Move the node's pods to other nodes (kubectl drain), then repair or replace the machine."
     elif condition.type == "FileSystemResizePending":
         remedy = "Restart the pod that uses the claim. The node expands the file system when it mounts the volume."
-    else:
-        remedy = find_remedy(condition.message) or UNKNOWN_EVENT
-    return make_finding(
-        "CONDITION",
-        snapshot,
-        kind,
-        obj,
-        f"{kind} {obj.name} reports {condition.type}={condition.status}: {extract_core_message(message)}.",
-        remedy,
-        command=kubectl(obj.namespace, f"describe {kind.lower()} {obj.name}"),
-        evidence=(f"{condition.reason or condition.type}: {message}",),
-    )
+    subject = f"{item.kind} {item.name} reports {condition.type}={condition.status}"
+    message = condition.message or condition.reason or "no reason was given"
+    return _report_words("CONDITION", item, subject, condition.reason or condition.type, message, remedy)
 
 
-def report_pod_states(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def _report_pod_states(snapshot: ClusterSnapshot) -> Iterator[Finding]:
     """Report POD-STATE for containers that wait for an unknown reason, and for pods that their node has rejected or
     that lack a readiness gate."""
     for pod in snapshot.of("Pod"):
@@ -258,8 +245,22 @@ def report_pod_states(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[F
         is_gated = ready.is_false and ready.reason not in _CONTAINERS
         if is_gated and ready.message and age(snapshot, ready.changed_at) >= _LASTING:
             yield _report_gated_pod(snapshot, pod, ready)
-        elif waiting := [container for container in pod.all_statuses if container.waiting.reason not in _COMING]:
-            yield _report_waiting_container(snapshot, pod, waiting[0])
+        elif container := next((one for one in pod.all_statuses if one.waiting.reason not in _COMING), None):
+            reason, message = container.waiting.reason, container.waiting.message
+            subject = f"Container {container.name} is waiting ({reason})"
+            yield _report_words("POD-STATE", locate(snapshot, "Pod", pod), subject, reason, message or reason)
+
+
+def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectCondition) -> Finding:
+    problem = explain("ready", ready.message, pod)
+    cause = f"The containers in pod {pod.name} are ready, but the pod is not: {problem.cause}."
+    for gate in pod.conditions:
+        if "/" in gate.type and not gate.is_true and gate.message:
+            cause += f" Its controller reports: {extract_core_message(gate.message)}."
+    evidence = (f"{ready.reason}: {ready.message}",)
+    return locate(snapshot, "Pod", pod).report(
+        problem.code, cause, problem.remedy, command=problem.command, evidence=evidence
+    )
 
 
 def _report_rejected_pod(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Finding]:
@@ -269,42 +270,3 @@ def _report_rejected_pod(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Findin
         effect = f"Pod {pod.name} was stopped by its node {pod.pod_spec.node_name} ({reason})"
         evidence = (f"{reason}: {message}",)
         yield report_message("reject", snapshot, pod, message, effect, evidence=evidence, blames=blame_node(pod))
-
-
-def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectCondition) -> Finding:
-    explanation = explain("ready", ready.message, pod)
-    return make_finding(
-        explanation.code,
-        snapshot,
-        "Pod",
-        pod,
-        f"The containers in pod {pod.name} are ready, but the pod is not: {explanation.cause}.{_quote_gates(pod)}",
-        explanation.remedy,
-        command=explanation.command,
-        evidence=(f"{ready.reason}: {ready.message}",),
-    )
-
-
-def _report_waiting_container(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
-    reason = container.waiting.reason
-    message = container.waiting.message or reason
-    return make_finding(
-        "POD-STATE",
-        snapshot,
-        "Pod",
-        pod,
-        f"Container {container.name} is waiting ({reason}): {extract_core_message(message)}.",
-        find_remedy(message) or UNKNOWN_EVENT,
-        command=kubectl(pod.namespace, f"describe pod {pod.name}"),
-        evidence=(f"{reason}: {message}",),
-    )
-
-
-def _quote_gates(pod: Pod) -> str:
-    """The sentences with which controllers explain the readiness gates that they have not opened."""
-    gates = (entry for entry in pod.conditions if "/" in entry.type)
-    return "".join(
-        f" Its controller reports: {extract_core_message(gate.message)}."
-        for gate in gates
-        if not gate.is_true and gate.message
-    )

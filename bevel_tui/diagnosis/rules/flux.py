@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, lacks_remedy, make_finding
+from bevel_tui.diagnosis.finding import Pending, kubectl, lacks_remedy, locate
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message, find_meaning
 from bevel_tui.diagnosis.object_fields import identify_object, quote
 from bevel_tui.records.findings import Facts, Finding
@@ -22,7 +23,7 @@ _WAITING = frozenset({"DependencyNotReady", "HealthCheckFailed"})
 _NO_CHART = frozenset({"ArtifactFailed", "HelmChartNotReady", "SourceNotReady"})
 _PROGRESS = frozenset({"Progressing", "ProgressingWithRetry", ""})
 _EXHAUSTED = "retries exhausted"
-_DEPENDENCY = re.compile(r"dependency '(?P<release>[^']+)' is not ready")
+_DEPENDENCY = LazyRegex(r"dependency '(?P<release>[^']+)' is not ready")
 
 
 def identify_helm_release(release: KubeObject) -> tuple[str | None, str]:
@@ -122,11 +123,8 @@ def _report_failure(snapshot: ClusterSnapshot, kind: str, obj: KubeObject, blame
     remedy = explain(subject, message, obj, retry="reconcile the HelmRelease").remedy
     if _EXHAUSTED in message:
         remedy += " To make Flux retry, suspend and resume the HelmRelease."
-    return make_finding(
+    return locate(snapshot, kind, obj).report(
         "FLUX-NOTREADY",
-        snapshot,
-        kind,
-        obj,
         f"{kind} {obj.name} is not ready: {quote(extract_core_message(message))}.",
         remedy,
         command=kubectl(obj.namespace, f"describe {kind.lower()} {obj.name}"),

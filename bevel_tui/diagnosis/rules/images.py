@@ -7,20 +7,27 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, compose_advice, has_advice, load_advice
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, find_meaning, report_message
-from bevel_tui.diagnosis.object_fields import age, events_about, find_container, is_missing, quote
+from bevel_tui.diagnosis.object_fields import (
+    age,
+    events_about,
+    find_container,
+    is_missing,
+    list_waiting_containers,
+    quote,
+)
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Pod
+from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-_PULLING = {"ErrImagePull", "ImagePullBackOff"}
 #: a version of a ledger's node, such as 2.5.4 or v23.4
-_NODE_VERSION = re.compile(r"v?\d+(?:\.\d+)+$")
+_NODE_VERSION = LazyRegex(r"v?\d+(?:\.\d+)+$")
 #: images beside the nodes, gateways included, which have versions of their own
-_HELPER = re.compile(
+_HELPER = LazyRegex(
     r"[-/](?:\w+-)?(?:ca|hooks|alpine|tools|web|couchdb|mongodb?|vault|kubectl|postgres\w*|mysql|emissary|aes|\w*-?ingress|external-dns)$"
 )
 #: seconds after which a registry that does not answer is no longer a temporary problem
@@ -29,18 +36,15 @@ _PATIENCE = 300.0
 
 def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report containers in the states ErrImagePull, ImagePullBackOff, ImageInspectError, InvalidImageName or ErrImageNeverPull."""
-    for pod in snapshot.of("Pod"):
-        if pod.has_ended:
-            continue
-        for container in pod.all_statuses:
-            reason = container.waiting.reason
-            if reason in _PULLING:
-                yield _pull_finding(snapshot, pod, container)
-            elif reason == "ImageInspectError":  # the runtime cannot look the image up, and the kubelet retries
-                message = container.waiting.message or reason
-                yield report_message("inspect", snapshot, pod, message, f"Container {container.name} cannot start")
-            elif reason in {"InvalidImageName", "ErrImageNeverPull"}:
-                yield _report_unusable_image(snapshot, pod, container)
+    for pod, container in list_waiting_containers(snapshot):
+        reason = container.waiting.reason
+        if reason in {"ErrImagePull", "ImagePullBackOff"}:
+            yield _pull_finding(snapshot, pod, container)
+        elif reason == "ImageInspectError":  # the runtime cannot look the image up, and the kubelet retries
+            message = container.waiting.message or reason
+            yield report_message("inspect", snapshot, pod, message, f"Container {container.name} cannot start")
+        elif reason in {"InvalidImageName", "ErrImageNeverPull"}:
+            yield _report_unusable_image(snapshot, pod, container)
 
 
 def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
@@ -53,11 +57,11 @@ def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: Conta
             "Correct the image name in <<chart-values>>, and put a numeric tag in quotation marks. Then deploy again."
         )
     cause, evidence = f"Container {container.name} cannot start: {problem} ({reason}).", (container.waiting.message,)
-    return make_finding("POD-IMG-NAME", snapshot, "Pod", pod, cause, remedy, evidence=evidence, terminal=True)
+    return locate(snapshot, "Pod", pod).report("POD-IMG-NAME", cause, remedy, evidence=evidence, terminal=True)
 
 
 #: containerd: remotes/docker, with `ns` if a mirror is asked in place of the registry
-_ANSWER = re.compile(
+_ANSWER = LazyRegex(
     r"unexpected status\b[^:]{0,40}:? https?://(?P<host>[^/\s]+)/\S*?(?:[?&]ns=(?P<registry>[\w.-]+))?: (?P<status>\d{3} [A-Za-z ]*[a-z])"
 )
 
@@ -79,7 +83,7 @@ def _describe_answer(answer: re.Match[str]) -> str:
 
 def _pull_finding(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
     image = _image_of(pod, container)
-    events = _list_pull_errors(snapshot, pod, image)
+    events = [e for e in events_about(snapshot, pod, "Pod") if e.reason == "Failed" and image in e.message]
     texts = [*(event.message for event in events), container.waiting.message]
     message = _choose_pull_message(texts, image)
     explanation, paraphrase = _explain_pull(message, pod, image)
@@ -88,31 +92,18 @@ def _pull_finding(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     elif explanation.code == "POD-IMG-AUTH":
         explanation = _explain_login(snapshot, pod, explanation, message)
         paraphrase = "" if _find_missing_pull_secrets(snapshot, pod) else paraphrase  # only the whole cause names them
-    is_early = explanation.code == "POD-IMG-TIMEOUT" and _time_since_scheduling(snapshot, pod) < _PATIENCE
-    return make_finding(
+    waited = age(snapshot, pod.condition("PodScheduled").changed_at)
+    has_retried = container.waiting.reason == "ImagePullBackOff" or any(event.number("count") > 1 for event in events)
+    return locate(snapshot, "Pod", pod).report(
         explanation.code,
-        snapshot,
-        "Pod",
-        pod,
         f"Container {container.name} cannot start: the image {quote(image)} cannot be pulled because {explanation.cause}.",
         explanation.remedy,
-        severity="warning" if is_early else "error",
+        severity="warning" if explanation.code == "POD-IMG-TIMEOUT" and waited < _PATIENCE else "error",
         evidence=tuple(dict.fromkeys(quote(text) for text in texts if text))[-3:],
         command=explanation.command or None,
-        terminal=explanation.is_final and _has_retried(events, container.waiting),
+        terminal=explanation.is_final and has_retried,
         facts=Facts(problem=f"The image {quote(image)} cannot be pulled because {paraphrase}." if paraphrase else ""),
     )
-
-
-def _list_pull_errors(snapshot: ClusterSnapshot, pod: Pod, image: str) -> list[KubeEvent]:
-    return [
-        event for event in events_about(snapshot, pod, "Pod") if event.reason == "Failed" and image in event.message
-    ]
-
-
-def _has_retried(events: Sequence[KubeEvent], state: ContainerState) -> bool:
-    """A back-off means that a retry has failed, too."""
-    return state.reason == "ImagePullBackOff" or any(event.number("count") > 1 for event in events)
 
 
 def _choose_pull_message(texts: Sequence[str], image: str) -> str:
@@ -153,7 +144,7 @@ def _explain_login(snapshot: ClusterSnapshot, pod: Pod, denial: Problem, message
 
 
 #: containerd and Docker, if none of the pod's Secrets has an entry for the registry
-_ANONYMOUS = re.compile(r"anonymous token|no basic auth credentials")
+_ANONYMOUS = LazyRegex(r"anonymous token|no basic auth credentials")
 
 
 def _rejected_login_remedy(secret: str, message: str) -> str:
@@ -169,13 +160,12 @@ def _rejected_login_remedy(secret: str, message: str) -> str:
 
 
 #: kubelet: "Unable to retrieve some image pull secrets (a, b); attempting to pull the image may not succeed."
-_PULL_SECRETS = re.compile(r"image pull secrets \((?P<names>[^)]+)\)")
+_PULL_SECRETS = LazyRegex(r"image pull secrets \((?P<names>[^)]+)\)")
 
 
 def _find_missing_pull_secrets(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str, ...]:
-    for event in events_about(snapshot, pod, "Pod"):
-        if match := _PULL_SECRETS.search(event.message):
-            return tuple(match["names"].split(", "))
+    if match := _PULL_SECRETS.search_lines(event.message for event in events_about(snapshot, pod, "Pod")):
+        return tuple(match["names"].split(", "))
     names = [entry.text("name") for entry in pod.spec.parts("imagePullSecrets")]
     return tuple(secret for secret in names if is_missing(snapshot, "Secret", pod.namespace, secret))
 
@@ -189,10 +179,6 @@ def _missing_image_remedy(image: str) -> str:
         "Compare the image with the names and tags in the registry. If you manage the registry, push the image to it. "
         "Otherwise, use a registry mirror that has a copy, or a version of the chart with a different image. Then deploy again."
     )
-
-
-def _time_since_scheduling(snapshot: ClusterSnapshot, pod: Pod) -> float:
-    return age(snapshot, pod.condition("PodScheduled").changed_at)
 
 
 def _names_cause(message: str) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN
 from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
@@ -42,11 +42,8 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
         remedy = "Check the namespace's events to see whether the Job's pod started. If it only needed more time, raise activeDeadlineSeconds."
     elif not log and not pods:
         remedy = "Kubernetes has deleted the Job's pod with its log. Deploy again: the deployment repeats the Job, and shows why it fails."
-    return make_finding(
+    return locate(snapshot, "Job", job).report(
         "JOB-BACKOFF",
-        snapshot,
-        "Job",
-        job,
         f"{cause} Its log shows: {last_error}" if last_error else cause,
         remedy,
         evidence=(f"{reason}: {message}" if message else reason, *log),
@@ -79,14 +76,10 @@ def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> It
         if proxy == "istio-proxy":
             hint = "label istio-injection=disabled"
             arguments = f"exec {pod.name} -c istio-proxy -- pilot-agent request POST quitquitquit"
-        yield make_finding(
+        yield ClusterItem(snapshot.cluster, "Job", pod.namespace or "", job.name).report(
             "JOB-HELD",
-            snapshot,
-            "Job",
-            job.name,
             f"Job {job.name} has finished its work, but container {proxy} is still running in its pod {pod.name}.",
             f"Stop that container. To prevent this, disable sidecar injection in the namespace ({hint}).",
-            where=pod.namespace,
             blames=(identify_object("Pod", pod),),
             command=kubectl(pod.namespace, arguments),
         )

@@ -6,9 +6,16 @@ from collections.abc import Iterator
 from functools import partial
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
-from bevel_tui.diagnosis.object_fields import age, events_about, has_address, has_balancer_address, identify_object
+from bevel_tui.diagnosis.object_fields import (
+    age,
+    events_about,
+    has_address,
+    has_balancer_address,
+    identify_object,
+    list_recent_events,
+)
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService
@@ -16,8 +23,6 @@ from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds for which a load balancer may have no address: without events, and with errors, which are retried
 _BALANCER, _REFUSED = 120.0, 10.0
-#: maximum age of a current warning in seconds. The service controller retries at least every five minutes
-_FRESH = 600.0
 #: warnings about a Service that are not about its load balancer [kubernetes: endpointslice controller; service controller]
 _OTHERS = ("FailedToUpdateEndpoint", "FailedToCreateEndpoint", "ClusterIP", "PortNotAllocated", "IPAddress")
 #: normal events that do not show a success [kubernetes: service controller; MetalLB: speaker]
@@ -41,10 +46,10 @@ def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Ite
 
 
 def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, effect: str) -> Finding:
-    report = partial(make_finding, "SVC-LBPEND", snapshot, "Service", service)
-    if port_conflict := _find_port_conflict(snapshot, service):
-        cause, remedy = port_conflict
-        evidence = _unplaced_balancer(snapshot, service)
+    report = partial(locate(snapshot, "Service", service).report, "SVC-LBPEND")
+    evidence = _unplaced_balancer(snapshot, service)
+    if any("free ports" in reason for reason in evidence):
+        cause, remedy = _explain_port_conflict(snapshot, service)
         return report(f"{effect}: {cause}.", remedy, command=kubectl(None, "get services -A"), evidence=evidence)
     program = find_program(snapshot, identify_object("Service", service), "balancer")
     if program and program.workloads:
@@ -62,17 +67,12 @@ def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
     """Report SVC-LBPEND for a gateway that lacks an address because its Service asks for no load balancer."""
     for check in snapshot.checks:
         cluster = snapshot.cluster(check.cluster)
-        if check.code != "lb-no-address" or cluster is None:
-            continue
         namespace, _, name = check.target.partition("/")
-        service = cluster.find("Service", namespace, name)
-        if service is None or (service_type := service.type) == "LoadBalancer":
+        service = cluster.find("Service", namespace, name) if cluster and check.code == "lb-no-address" else None
+        if cluster is None or service is None or (service_type := service.type) == "LoadBalancer":
             continue
-        yield make_finding(
+        yield locate(cluster, "Service", service).report(
             "SVC-LBPEND",
-            cluster,
-            "Service",
-            service,
             f"The gateway's Service {name} has the type {service_type} instead of LoadBalancer, so it gets no address.",
             "Set the type to LoadBalancer. If the gateway then gets another address, deploy again.",
             command=kubectl(namespace, f"""patch service {name} -p '{{"spec":{{"type":"LoadBalancer"}}}}'"""),
@@ -99,11 +99,8 @@ def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) 
     if not nodes or not all(_EXCLUDED in node.labels for node in nodes):
         return
     for service in filter(has_balancer_address, snapshot.of("Service")):
-        yield make_finding(
+        yield locate(snapshot, "Service", service).report(
             "SVC-NONODE",
-            snapshot,
-            "Service",
-            service,
             f"The load balancer for Service {service.name} has no nodes: every node has the label {_EXCLUDED}.",
             "Remove the label from the nodes that should receive traffic from the load balancer, or add nodes without it.",
             command=kubectl(None, f"get nodes -l {_EXCLUDED}"),
@@ -115,16 +112,12 @@ def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> It
     """Report SVC-LBSYNC for load balancers with an address whose controller has recently reported an error, and no success since.
     `diagnose` only uses it as a cause, because the previous settings often still work."""
     for service in filter(has_balancer_address, snapshot.of("Service")):
-        events = [
-            event
-            for event in events_about(snapshot, service, "Service")
-            if not event.reason.startswith((*_OTHERS, *_ATTEMPTS))
-        ]
-        if not events or events[-1].type != "Warning" or snapshot.now - (events[-1].last_seen_at or 0.0) > _FRESH:
-            continue
-        effect = f"The load balancer for Service {service.name} cannot be updated"
-        finding = report_message("balancer", snapshot, service, events[-1].message, effect)
-        yield finding.model_copy(update={"code": "SVC-LBSYNC", "severity": BY_CODE["SVC-LBSYNC"].severity})
+        events = list_recent_events(snapshot, service, "Service")
+        newest = next((event for event in events if not event.reason.startswith((*_OTHERS, *_ATTEMPTS))), None)
+        if newest and newest.type == "Warning":
+            effect = f"The load balancer for Service {service.name} cannot be updated"
+            finding = report_message("balancer", snapshot, service, newest.message, effect)
+            yield finding.model_copy(update={"code": "SVC-LBSYNC", "severity": BY_CODE["SVC-LBSYNC"].severity})
 
 
 #: labels of the pods with which K3s serves a load balancer [k3s: pkg/cloudprovider/servicelb.go]
@@ -144,10 +137,8 @@ def _unplaced_balancer(snapshot: ClusterSnapshot, service: KubeService) -> list[
     return list(dict.fromkeys(reasons))
 
 
-def _find_port_conflict(snapshot: ClusterSnapshot, service: KubeService) -> tuple[str, str] | None:
-    """(cause, remedy) if the cluster has a load balancer controller, and another Service holds the port on its nodes."""
-    if not any("free ports" in reason for reason in _unplaced_balancer(snapshot, service)):
-        return None
+def _explain_port_conflict(snapshot: ClusterSnapshot, service: KubeService) -> tuple[str, str]:
+    """(cause, remedy) for a cluster whose load balancer needs ports on its nodes that are in use."""
     ports = _balancer_ports(service)
     for other_service in snapshot.of("Service"):
         shared = sorted(ports & _balancer_ports(other_service))
@@ -179,11 +170,8 @@ def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) ->
     if not pools or any(snapshot.of(kind) for kind in _ADVERTISEMENTS):
         return
     for service in filter(has_balancer_address, snapshot.of("Service")):
-        yield make_finding(
+        yield locate(snapshot, "Service", service).report(
             "SVC-NOTRAFFIC",
-            snapshot,
-            "Service",
-            service,
             f"The address of Service {service.name} is not announced: MetalLB has no L2Advertisement or BGPAdvertisement.",
             f"Create an L2Advertisement for the pool in namespace {pools[0].namespace}. If MetalLB peers with a router, create a BGPAdvertisement.",
             command=kubectl(pools[0].namespace, "get ipaddresspools,l2advertisements,bgpadvertisements"),
@@ -198,11 +186,8 @@ def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
         return
     for service in filter(has_balancer_address, snapshot.of("Service")):
         if ports := _list_probed_ports(service):
-            yield make_finding(
+            yield locate(snapshot, "Service", service).report(
                 "SVC-NOTRAFFIC",
-                snapshot,
-                "Service",
-                service,
                 f"Azure's health probe for Service {service.name} requests the path /, because port {', '.join(ports)} has an appProtocol. "
                 "The load balancer drops all traffic unless the response has status 200.",
                 "Set externalTrafficPolicy: Local in the Service, or set the annotation "
@@ -213,8 +198,7 @@ def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
 
 def _list_probed_ports(service: KubeService) -> list[str]:
     """The ports for which Azure uses its default HTTP probe."""
-    if service.spec.text("externalTrafficPolicy") == "Local" or any(
-        "health-probe" in key for key in service.annotations
-    ):
+    has_own_probe = any("health-probe" in key for key in service.annotations)
+    if has_own_probe or service.spec.text("externalTrafficPolicy") == "Local":
         return []
     return [port.text("port") for port in service.ports if port.text("appProtocol") in {"http", "https"}]

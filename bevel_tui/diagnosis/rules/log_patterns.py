@@ -11,9 +11,10 @@ import re
 from collections.abc import Iterator
 from functools import cache
 
-from bevel_tui.diagnosis.finding import Pending, extend_cause, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, extend_cause, kubectl, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, Advice
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
     WARNING,
     extract_message,
@@ -25,13 +26,14 @@ from bevel_tui.diagnosis.logs.log_lines import (
 )
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_local_connection
 from bevel_tui.diagnosis.messages.main_error import quote_details
+from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.diagnosis.messages.rejection_reasons import find_rejection
 from bevel_tui.diagnosis.object_fields import age, quote, read_log
-from bevel_tui.diagnosis.relations.rollouts import WAITS, is_rolling_out
+from bevel_tui.diagnosis.relations.rollouts import is_rolling_out, is_wait
 from bevel_tui.diagnosis.rules.failing_containers import TRIES, count_failures, has_failed_last_run
 from bevel_tui.diagnosis.rules.network_policies import list_policies_blocking_dns
 from bevel_tui.diagnosis.rules.stalled_containers import OVERDUE
-from bevel_tui.diagnosis.rules.storage import advise_on_full_disk, build_resize_arguments
+from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import ContainerStatus, Pod
@@ -41,10 +43,11 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 _UNREADY = 60.0
 #: number of lines above a match that may explain it
 _NEARBY = 3
-#: problems that end when the other side is available; normal until a few attempts have failed
-PASSING = WAITS | {"VLT-NET"}
-#: problems that a network policy can cause
-CONNECTIONS = PASSING | {"POD-EGRESS"}
+
+
+def is_failed_connection(code: str) -> bool:
+    """Whether a code is that of a problem that a network policy can cause."""
+    return code in {"POD-EGRESS", "VLT-NET"} or is_wait(code)
 
 
 @cache
@@ -69,9 +72,7 @@ def list_log_entries() -> tuple[Entry, ...]:
 
 def report_log_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report the problems in the logs of failing containers."""
-    if not snapshot.logs:
-        return
-    for pod in snapshot.of("Pod"):
+    for pod in snapshot.of("Pod") if snapshot.logs else ():
         for container in pod.all_statuses:
             lines = read_log(snapshot, pod, container.name)
             if lines and _is_failing(snapshot, pod, container):
@@ -84,7 +85,9 @@ def _report_failing_log(snapshot: ClusterSnapshot, pod: Pod, container: Containe
     if known is None or _needs_failing_neighbour(pod, container.name, known[1].string):
         return
     finding = _log_finding(snapshot, pod, container, *known)
-    is_passing = finding.code in PASSING and (tries < TRIES or _is_target_replaced(snapshot, finding))
+    # these problems end when the other side is available, so they are normal until a few attempts have failed
+    may_pass = finding.code == "VLT-NET" or is_wait(finding.code)
+    is_passing = may_pass and (tries < TRIES or _is_target_replaced(snapshot, finding))
     yield finding.model_copy(update={"severity": "info"}) if is_passing else finding
 
 
@@ -133,15 +136,13 @@ def _is_failing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus)
 def _find_log_pattern(lines: tuple[str, ...]) -> tuple[Entry, re.Match[str]] | None:
     troubled_lines = [line for line in without_survived_problems(lines) if not is_calm(line)]
     text = "\n".join(troubled_lines)  # one search instead of one for each line
-    for log_pattern, _ in match_entries(list_log_entries(), text):
-        if not log_pattern.has_context(lines):
+    for entry, _ in match_entries(list_log_entries(), text):
+        if not entry.has_context(lines):
             continue
         for line in reversed(troubled_lines):
-            match = log_pattern.search(line)
-            if match is not None and (
-                log_pattern.code in CONNECTIONS or not _is_survived_warning(line, troubled_lines)
-            ):
-                return log_pattern, match
+            match = entry.search(line)
+            if match and (is_failed_connection(entry.code) or not _is_survived_warning(line, troubled_lines)):
+                return entry, match
     return None
 
 
@@ -153,11 +154,11 @@ def _is_survived_warning(line: str, lines: list[str]) -> bool:
     return any(not is_wrapper(error) for error in later_errors)
 
 
-_PERMISSION = re.compile(r"serviceaccount:\S+ cannot (?P<verb>\w+) resource \"(?P<resource>[\w./-]+)\"")
+_PERMISSION = LazyRegex(r"serviceaccount:\S+ cannot (?P<verb>\w+) resource \"(?P<resource>[\w./-]+)\"")
 #: Vault's client logs a failed request above the response, which has at most this number of lines [vault: api/response.go]
-_VAULT_REQUEST, _RESPONSE_LINES = re.compile(r"\bURL: ([A-Z]+ https?://(?!\S*@)[\w.:/-]+)"), 5
+_VAULT_REQUEST, _RESPONSE_LINES = LazyRegex(r"\bURL: ([A-Z]+ https?://(?!\S*@)[\w.:/-]+)"), 5
 #: an address with its port, and not the place of a line of code
-_ADDRESS = re.compile(r"\b(?:[\w-]+\.)+(?!go:|java:|rs:)[\w-]+:\d{2,5}\b")
+_ADDRESS = LazyRegex(r"\b(?:[\w-]+\.)+(?!go:|java:|rs:)[\w-]+:\d{2,5}\b")
 
 
 def _log_finding(
@@ -169,23 +170,18 @@ def _log_finding(
     quotation, details = _quote_log(read_log(snapshot, pod, container.name), match)
     # kubectl rejects --previous for a container's first run
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.flag("lastState") else "")
-    remedy: str = entry.remedy
-    if entry.code == "PVC-FULL":
-        remedy, arguments = advise_on_full_disk(pod), build_resize_arguments(snapshot, pod) or arguments
+    remedy, repair = advise_on_full_disk(snapshot, pod) if entry.code == "PVC-FULL" else Remedy(entry.remedy)
     evidence = [line]
     if rejection := find_rejection(snapshot, pod, entry):
         quotation = quote(rejection.cause)
         details = f"The log of {rejection.places[0]} gives the reason: {quotation}"
         remedy = rejection.remedy or NO_REMEDY + f" Check the other entries in the log of {rejection.places[0]}."
         evidence += rejection.evidence
-    finding = make_finding(
+    finding = locate(snapshot, "Pod", pod).report(
         entry.code,
-        snapshot,
-        "Pod",
-        pod,
         problem,
         remedy,
-        command=kubectl(pod.namespace, arguments),
+        command=repair or kubectl(pod.namespace, arguments),
         evidence=evidence,
         terminal=entry.is_final,
         blames=_blamed_objects(snapshot, pod, entry.code, target),
@@ -221,14 +217,11 @@ def _find_target(entry: Entry, match: re.Match[str]) -> str | None:
 def _blamed_objects(snapshot: ClusterSnapshot, pod: Pod, code: str, target: str | None) -> Iterator[str]:
     """The objects behind the target in a log: a Vault, a host of the ledger, a Service of the cluster."""
     if code.startswith("VLT-"):
-        for vault in snapshot.vaults:
-            if pod.namespace in vault.namespaces:
-                yield f"Vault//{vault.address}"
-    if code in CONNECTIONS:
+        yield from (f"Vault//{vault.address}" for vault in snapshot.vaults if pod.namespace in vault.namespaces)
+    if is_failed_connection(code):
         yield from (f"NetworkPolicy/{pod.namespace}/{name}" for name in list_policies_blocking_dns(snapshot, pod))
-    if not target or code in {"CERT-ADDRESS", "POD-RBAC"}:
-        return
-    yield from list_objects_behind(snapshot, pod, target.partition(":")[0])
+    if target and code not in {"CERT-ADDRESS", "POD-RBAC"}:
+        yield from list_objects_behind(snapshot, pod, target.partition(":")[0])
 
 
 def list_objects_behind(snapshot: ClusterSnapshot, pod: Pod, host: str) -> Iterator[str]:
@@ -239,6 +232,5 @@ def list_objects_behind(snapshot: ClusterSnapshot, pod: Pod, host: str) -> Itera
     if len(parts) <= 2 and snapshot.find("Service", service_namespace, parts[0]) is not None:
         yield f"Service/{service_namespace}/{parts[0]}"
     # a host name whose second part is an organization's namespace leads to a Service there, with any domain
-    for space in snapshot.of("Namespace"):
-        if len(parts) > 2 and space.name in parts[1:2] and snapshot.find("Service", space.name, parts[0]) is not None:
-            yield f"Service/{space.name}/{parts[0]}"
+    if len(parts) > 2 and snapshot.find("Namespace", None, parts[1]) and snapshot.find("Service", parts[1], parts[0]):
+        yield f"Service/{parts[1]}/{parts[0]}"

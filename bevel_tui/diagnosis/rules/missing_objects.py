@@ -8,16 +8,25 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import takewhile
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding, may_come
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate, may_come
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, is_bare_timeout, report_message
-from bevel_tui.diagnosis.object_fields import age, events_about, split_key
+from bevel_tui.diagnosis.messages.quoted_message import Remedy
+from bevel_tui.diagnosis.object_fields import (
+    age,
+    events_about,
+    list_failed_creations,
+    list_recent_events,
+    list_waiting_containers,
+    split_key,
+)
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
-from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
+from bevel_tui.records.objects import KubeEvent, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 from bevel_tui.records.text.shell import quoted
@@ -25,8 +34,8 @@ from bevel_tui.records.text.shell import quoted
 #: seconds after which a node must have noticed a new object
 LAG = 10.0
 _REASONS = {"CreateContainerConfigError", "CreateContainerError"}
-_MISSING = re.compile(r'(?P<kind>secret|configmap) "(?P<name>[^"]+)" not found', re.IGNORECASE)
-_KEY = re.compile(r"couldn't find key (?P<key>\S+) in (?P<kind>Secret|ConfigMap) (?P<ref>\S+)", re.IGNORECASE)
+_MISSING = LazyRegex(r'(?i)(?P<kind>secret|configmap) "(?P<name>[^"]+)" not found')
+_KEY = LazyRegex(r"(?i)couldn't find key (?P<key>\S+) in (?P<kind>Secret|ConfigMap) (?P<ref>\S+)")
 _KINDS = {"secret": "Secret", "configmap": "ConfigMap"}
 _DEPLOY_CREATOR = (
     "Deploy the release that creates it (see `produces` in the output of bevel-tui plan). If it existed before, restore it from a backup "
@@ -39,30 +48,23 @@ _OTHER_PROGRAM = "Find the object in the program's installation guide. Apply the
 def report_configuration_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report containers in the state CreateContainerConfigError. This is not permanent while the step that creates
     the missing object is running."""
-    for pod in snapshot.of("Pod"):
-        if pod.has_ended:
-            continue
-        for container in pod.all_statuses:
-            if container.waiting.reason in _REASONS:
-                yield _configuration_finding(snapshot, pending, pod, container.name, container.waiting.message)
+    for pod, container in list_waiting_containers(snapshot):
+        if container.waiting.reason in _REASONS:
+            yield _configuration_finding(snapshot, pending, pod, container.name, container.waiting.message)
 
 
-_CREATE_CREDENTIALS = (
-    "No release creates this Secret, and backups do not contain it. Create it from a file that has the credential and the name of "
-    "the Secret's key."
-)
-
-
-def _is_external_dns(pod: Pod) -> bool:
-    return any("/external-dns" in container.image for container in pod.pod_spec.containers)
-
-
-def _build_credentials_command(snapshot: ClusterSnapshot, pod: Pod, secret: str) -> str:
-    """The command that creates the Secret of external-dns, with the key that its pod reads if this is known."""
+def _advise_on_credentials(snapshot: ClusterSnapshot, pod: Pod, kind: str, secret: str) -> Remedy | None:
+    """How to create the Secret of external-dns, with the key that its pod reads if this is known. None for other objects."""
+    if kind != "Secret" or not any("/external-dns" in container.image for container in pod.pod_spec.containers):
+        return None
     variables = (variable for container in pod.pod_spec.containers for variable in container.env)
     references = (variable.part("valueFrom", "secretKeyRef") for variable in variables)
     key = next((reference.text("key") for reference in references if reference.value("name") == secret), "")
-    return advise_credentials(snapshot.context or snapshot.cluster, pod.namespace or "", secret, key)
+    return Remedy(
+        "No release creates this Secret, and backups do not contain it. Create it from a file that has the credential and the name of "
+        "the Secret's key.",
+        advise_credentials(snapshot.context or snapshot.cluster, pod.namespace or "", secret, key),
+    )
 
 
 def _configuration_finding(
@@ -71,11 +73,8 @@ def _configuration_finding(
     problem, blames = _explain_configuration_error(snapshot, pod, message)
     waits = any(may_come(pending, kind, name, pod.namespace) for kind, _, name in map(split_key, blames))
     waited = age(snapshot, pod.condition("PodScheduled").changed_at or pod.status.time("startTime"))
-    return make_finding(
+    return locate(snapshot, "Pod", pod).report(
         problem.code,
-        snapshot,
-        "Pod",
-        pod,
         f"Container {container} cannot be created: {problem.cause or 'Kubernetes did not report a reason'}.",
         problem.remedy,
         severity="warning" if waits else "error",
@@ -92,8 +91,7 @@ def _explain_configuration_error(snapshot: ClusterSnapshot, pod: Pod, message: s
         kind, name = _KINDS[missing["kind"].lower()], missing["name"]
         remedy = _DEPLOY_CREATOR if snapshot.covers(pod.namespace) else _OTHER_PROGRAM
         command = kubectl(pod.namespace, f"get {kind.lower()}")
-        if kind == "Secret" and _is_external_dns(pod):
-            remedy, command = _CREATE_CREDENTIALS, _build_credentials_command(snapshot, pod, name)
+        remedy, command = _advise_on_credentials(snapshot, pod, kind, name) or (remedy, command)
         code = "VLT-TOKEN" if name == "roottoken" else "POD-CFG"
         problem = Problem(f"{kind} {name} does not exist", remedy, code=code, command=command)
     elif key := _KEY.search(message):
@@ -106,21 +104,17 @@ def _explain_configuration_error(snapshot: ClusterSnapshot, pod: Pod, message: s
 
 
 # plugin/pkg/admission/serviceaccount/admission.go
-MISSING_ACCOUNT = re.compile(r'error looking up service account \S+: serviceaccount "(?P<name>[^"]+)" not found')
-#: a missing object is reported as POD-MOUNT instead
-_OBJECT = re.compile(r'(secret|configmap) "[^"]+" not found', re.IGNORECASE)
-_CLAIM = re.compile(r'persistentvolumeclaim "(?P<name>[^"]+)" not found')
+MISSING_ACCOUNT = LazyRegex(r'error looking up service account \S+: serviceaccount "(?P<name>[^"]+)" not found')
+MISSING_CLAIM = LazyRegex(r'persistentvolumeclaim "(?P<name>[^"]+)" not found')
 #: temporary errors of a kubelet before it mounts a volume or creates a container, because its caches, its rights to the pod's objects, the
 #: CSI driver or the attachment are not ready yet [kubernetes: pkg/kubelet/util/manager, volumemanager;
 #: pkg/volume/csi; plugin/pkg/auth/authorizer/node]
-_RACE = re.compile(
-    r"not registered$|failed to sync \S+ cache|timed out waiting for the condition|not found in the list of registered CSI drivers"
-    r"|no relationship found between node|volume attachment is being deleted|is not attached|has not yet been attached|context deadline exceeded",
-    re.IGNORECASE,
+_RACE = LazyRegex(
+    r"(?i)not registered$|failed to sync \S+ cache|timed out waiting for the condition|not found in the list of registered CSI drivers"
+    r"|no relationship found between node|volume attachment is being deleted|is not attached|has not yet been attached|context deadline exceeded"
 )
-#: seconds: maximum age of current events; time for temporary errors of a kubelet, short and long; time for the
-#: scheduler's first attempt
-FRESH, RACE, PATIENCE, QUIET = 600.0, 10.0, 180.0, 10.0
+#: seconds: time for temporary errors of a kubelet, short and long; time for the scheduler's first attempt
+RACE, PATIENCE, QUIET = 10.0, 180.0, 10.0
 
 #: events that only occur after all volumes are mounted
 _MOUNTED = {"Pulling", "Pulled", "Created", "Started"}
@@ -128,47 +122,28 @@ _MOUNTED = {"Pulling", "Pulled", "Created", "Started"}
 
 def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SA-MISSING for workloads whose pods are refused, until the ServiceAccount exists."""
-    for kind in ("Job", "StatefulSet", "ReplicaSet", "DaemonSet"):
-        for obj in snapshot.of(kind):
-            for event in reversed(events_about(snapshot, obj, kind)):
-                match = MISSING_ACCOUNT.search(event.message) if event.reason == "FailedCreate" else None
-                if match is None:
-                    continue
-                account_name, object_namespace = match["name"], obj.namespace
-                if not snapshot.knows("ServiceAccount") and _has_pods(obj):
-                    break
-                if snapshot.find("ServiceAccount", object_namespace, account_name) is not None:
-                    break
-                waits = may_come(pending, "ServiceAccount", account_name, object_namespace)
-                yield make_finding(
-                    "SA-MISSING",
-                    snapshot,
-                    kind,
-                    obj,
-                    f"{kind} {obj.name} cannot create pods: ServiceAccount {account_name} does not exist.",
-                    "Reinstall the release that creates the account (for Bevel's pods, the first one in the namespace). A Helm hook that "
-                    "runs before the installation or upgrade needs an account that is a hook too.",
-                    command=kubectl(object_namespace, "get serviceaccounts"),
-                    evidence=(event.message,),
-                    blames=(f"ServiceAccount/{object_namespace}/{account_name}",),
-                    severity="info" if waits else None,
-                )
-                break
-
-
-def _has_pods(obj: KubeObject) -> bool:
-    return any(obj.status.number(field) for field in ("active", "succeeded", "replicas"))
+    for kind, workload, events in list_failed_creations(snapshot):
+        match = MISSING_ACCOUNT.search_lines(event.message for event in events)
+        if match is None or snapshot.find("ServiceAccount", workload.namespace, match["name"]):
+            continue
+        has_pods = any(map(workload.status.number, ("active", "succeeded", "replicas")))
+        if snapshot.knows("ServiceAccount") or not has_pods:
+            yield locate(snapshot, kind, workload).report(
+                "SA-MISSING",
+                f"{kind} {workload.name} cannot create pods: ServiceAccount {match['name']} does not exist.",
+                "Reinstall the release that creates the account (for Bevel's pods, the first one in the namespace). A Helm hook that "
+                "runs before the installation or upgrade needs an account that is a hook too.",
+                command=kubectl(workload.namespace, "get serviceaccounts"),
+                evidence=(match.string,),
+                blames=(f"ServiceAccount/{workload.namespace}/{match['name']}",),
+                severity="info" if may_come(pending, "ServiceAccount", match["name"], workload.namespace) else None,
+            )
 
 
 def _list_volume_events(snapshot: ClusterSnapshot, pod: Pod) -> list[KubeEvent]:
     """The recent events since a pod's last progress, newest first. Timeouts are last, because the kubelet reports one after
     any error of a driver."""
-    events = []
-    for event in reversed(events_about(snapshot, pod, "Pod")):
-        event_time = event.last_seen_at
-        if event_time is None or snapshot.now - event_time > FRESH or event.reason in _MOUNTED:
-            break
-        events.append(event)
+    events = takewhile(lambda event: event.reason not in _MOUNTED, list_recent_events(snapshot, pod, "Pod"))
     return sorted(events, key=lambda event: is_bare_timeout(event.message))
 
 
@@ -188,7 +163,7 @@ def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> Finding | None:
         if event.reason == "FailedAttachVolume":
             return report_message("attach", snapshot, pod, message, f"{volume} cannot be attached to its node")
         is_temporary = waited < PATIENCE and _RACE.search(message)
-        if event.reason == "FailedMount" and not is_temporary and not _OBJECT.search(message):
+        if event.reason == "FailedMount" and not is_temporary and not _MISSING.search(message):  # that is POD-MOUNT
             return report_message("mount", snapshot, pod, message, f"{volume} cannot be mounted")
     return None
 
@@ -197,7 +172,7 @@ def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     """Report PVC-MISSING if the scheduler names a claim that does not exist."""
     for pod in snapshot.of("Pod"):
         scheduled = pod.condition("PodScheduled")
-        match = _CLAIM.search(scheduled.message) if scheduled.is_false else None
+        match = MISSING_CLAIM.search(scheduled.message) if scheduled.is_false else None
         if match is None or pod.has_ended or age(snapshot, scheduled.changed_at) < QUIET:
             continue
         if snapshot.find("PersistentVolumeClaim", pod.namespace, match["name"]) is not None:
@@ -211,11 +186,8 @@ def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
                 "empty claim together with the next pod."
             )
             command = kubectl(pod.namespace, f"delete pod {pod.name}")
-        yield make_finding(
+        yield locate(snapshot, "Pod", pod).report(
             "PVC-MISSING",
-            snapshot,
-            "Pod",
-            pod,
             f"Pod {pod.name} uses the claim {match['name']}, which does not exist.",
             remedy,
             command=command,
@@ -239,19 +211,14 @@ def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -
         for (kind, name), message in _find_missing_sources(snapshot, pod).items():
             waits = may_come(pending, kind, name, pod.namespace)
             cause = f"Pod {pod.name} is waiting for {kind} {name}, which does not exist"
-            remedy, command = (
-                f"Find out which release creates it: {kubectl(pod.namespace, f'get {kind.lower()}')}",
-                None,
-            )
+            remedy = f"Find out which release creates it: {kubectl(pod.namespace, f'get {kind.lower()}')}"
+            command = None
             if waits:
                 cause, remedy = f"{cause} yet", "No action is needed. A step in this run will create it."
-            elif kind == "Secret" and _is_external_dns(pod):
-                remedy, command = _CREATE_CREDENTIALS, _build_credentials_command(snapshot, pod, name)
-            yield make_finding(
+            elif credentials := _advise_on_credentials(snapshot, pod, kind, name):
+                remedy, command = credentials
+            yield locate(snapshot, "Pod", pod).report(
                 "POD-MOUNT",
-                snapshot,
-                "Pod",
-                pod,
                 f"{cause}.",
                 remedy,
                 command=command,
@@ -265,11 +232,8 @@ def _find_missing_sources(snapshot: ClusterSnapshot, pod: Pod) -> dict[tuple[str
     """The last message about each mounted object that is still missing, by its kind and name."""
     messages = {}
     for event in events_about(snapshot, pod, "Pod"):
-        if (
-            event.reason == "FailedMount"
-            and event.last_seen_at is not None
-            and (match := _MISSING.search(event.message))
-        ):
+        match = _MISSING.search(event.message) if event.reason == "FailedMount" else None
+        if match and event.last_seen_at is not None:
             kind = _KINDS[match["kind"].lower()]
             if snapshot.find(kind, pod.namespace, match["name"]) is None:
                 messages[kind, match["name"]] = event.message

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, RELEASE
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeObject, matches_selector
@@ -30,11 +30,8 @@ def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> I
             if any(_is_selected(snapshot, server, obj, prefix) for server in servers):
                 continue
             reported_namespaces.add(obj.namespace)
-            yield make_finding(
+            yield locate(snapshot, kind, obj).report(
                 "MON-SELECTOR",
-                snapshot,
-                kind,
-                obj,
                 f"No Prometheus selects {kind} {NAME}, so {consequence}.",
                 "Set monitoring.labels in the preset to the labels that Prometheus selects, then deploy again.",
                 command=kubectl(None, f"get prometheus -A -o jsonpath='{{.items[*].spec.{prefix}Selector}}'"),
@@ -49,16 +46,12 @@ def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iter
     monitored = {monitor.namespace for monitor in snapshot.of("ServiceMonitor") if monitor.name == NAME}
     for release in snapshot.releases:
         if release.name == RELEASE and release.status == "deployed" and release.namespace not in monitored:
-            yield make_finding(
+            yield ClusterItem(snapshot.cluster, "Release", release.namespace, RELEASE).report(
                 "MON-MISSING",
-                snapshot,
-                "Release",
-                RELEASE,
                 "The cluster has the Prometheus operator, but this release has no ServiceMonitor. The release was installed before the "
                 "operator.",
                 f"Uninstall release {RELEASE} with Helm (it holds no data). Then deploy the preset again.",
                 command=f"helm --kube-context CONTEXT -n {release.namespace} status {RELEASE}",
-                where=release.namespace,
             )
 
 

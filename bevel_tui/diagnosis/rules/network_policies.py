@@ -4,8 +4,9 @@ a pod are combined, and a connection is allowed if one of them allows it [Kubern
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
+from itertools import chain
 
-from bevel_tui.diagnosis.finding import Pending, abbreviate, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, abbreviate, kubectl, locate
 from bevel_tui.diagnosis.object_fields import find_selecting_service, find_service_pods
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, KubeService, Pod, matches_selector
@@ -18,18 +19,16 @@ _PEER_PORTS, _PEER_PORT_NAMES = (30303, 30333), ("rlpx", "pc-p2p", "p2p")
 def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report pods behind Services that accept no connections."""
     isolated: dict[tuple[str | None, str], tuple[KubeObject, list[str]]] = {}
-    for pod in snapshot.of("Pod") if snapshot.of("NetworkPolicy") else ():
+    has_closed_policy = not all(policy.spec.flag("ingress") for policy in snapshot.of("NetworkPolicy"))
+    for pod in snapshot.of("Pod") if has_closed_policy else ():
         if policy := _find_isolating_policy(snapshot, pod):
             isolated.setdefault((policy.namespace, policy.name), (policy, []))[1].append(pod.name)
     for policy, pods in isolated.values():
         cause = f"NetworkPolicy {policy.name} isolates {abbreviate(pods, 4)}: it allows no connections to them."
         if any("orderer" in name for name in pods):
             cause += " The ordering service can elect a leader only if more than half of the orderers can connect."
-        yield make_finding(
+        yield locate(snapshot, "NetworkPolicy", policy).report(
             "NET-POLICY",
-            snapshot,
-            "NetworkPolicy",
-            policy,
             cause,
             "Ask the policy's owner to add the ledger's ports to it, or to delete it.",
             command=kubectl(policy.namespace, f"describe networkpolicy {policy.name}"),
@@ -49,18 +48,14 @@ def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
     for policy in snapshot.of("NetworkPolicy"):
         if not _restricts_egress(policy) or _allows_dns(policy):
             continue
-        policy_namespace, policy_name = policy.namespace, policy.name
         rule = '{"ports":[{"port":53,"protocol":"UDP"},{"port":53,"protocol":"TCP"}]}'
         path = "/spec/egress/-" if policy.spec.flag("egress") else "/spec/egress"
         patch = f'[{{"op":"add","path":"{path}","value":{rule if path.endswith("-") else f"[{rule}]"}}}]'
-        yield make_finding(
+        yield locate(snapshot, "NetworkPolicy", policy).report(
             "NET-EGRESS",
-            snapshot,
-            "NetworkPolicy",
-            policy,
-            f"NetworkPolicy {policy_name} blocks DNS for the pods that it selects.",
+            f"NetworkPolicy {policy.name} blocks DNS for the pods that it selects.",
             "Allow port 53 and the ledger's ports in the policy.",
-            command=kubectl(policy_namespace, f"patch networkpolicy {policy_name} --type=json -p '{patch}'"),
+            command=kubectl(policy.namespace, f"patch networkpolicy {policy.name} --type=json -p '{patch}'"),
             evidence=(f"made {policy.meta.text('creationTimestamp')}",),
         )
 
@@ -78,20 +73,15 @@ def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, se
     source_labels = {NAMESPACE_LABEL: gateway_namespace, **source.labels}
     pods = [pod for pod in find_service_pods(snapshot, service) if pod.is_ready]
     policies_by_pod = [_list_policies(snapshot, pod, _restricts_ingress) for pod in pods]
-    for policies in policies_by_pod:
-        if not policies or any(_accepts_namespace(policy, gateway_namespace, source_labels) for policy in policies):
-            return None
-    if not policies_by_pod:
+    is_accepted = any(_accepts_namespace(one, gateway_namespace, source_labels) for one in chain(*policies_by_pod))
+    if not pods or not all(policies_by_pod) or is_accepted:
         return None
-    policy = policies_by_pod[0][0]
-    return make_finding(
+    policy = locate(snapshot, "NetworkPolicy", policies_by_pod[0][0])
+    return policy.report(
         "NET-POLICY",
-        snapshot,
-        "NetworkPolicy",
-        policy,
         f"NetworkPolicy {policy.name} blocks connections from the gateway's pods in namespace {gateway_namespace} to the pods that it selects.",
         f"Allow connections from namespace {gateway_namespace} in this policy.",
-        command=kubectl(policy.namespace, f"get networkpolicy {policy.name} -o yaml"),
+        command=policy.kubectl("get", "-o yaml"),
     )
 
 
@@ -101,11 +91,8 @@ def report_closed_peer_port(snapshot: ClusterSnapshot, service: KubeService) -> 
     for pod in find_service_pods(snapshot, service):
         policies = _list_policies(snapshot, pod, _restricts_ingress)
         if peer_ports and _allows_only_other_ports(policies, peer_ports):
-            return make_finding(
+            return locate(snapshot, "NetworkPolicy", policies[0]).report(
                 "NET-POLICY",
-                snapshot,
-                "NetworkPolicy",
-                policies[0],
                 f"The network policies for pod {pod.name} ({', '.join(policy.name for policy in policies)}) "
                 f"allow no connections to its p2p port {peer_ports[0]}.",
                 f"Allow port {peer_ports[0]} in one of these policies.",
@@ -136,13 +123,8 @@ def _may_allow_port(rule: JsonView, target: int | str) -> bool:
 
 def _list_policies(snapshot: ClusterSnapshot, pod: Pod, restricts: Callable[[KubeObject], bool]) -> list[KubeObject]:
     """The policies that select a pod, and restrict one direction of its connections."""
-    return [
-        policy
-        for policy in snapshot.of("NetworkPolicy")
-        if policy.namespace == pod.namespace
-        and restricts(policy)
-        and matches_selector(policy.spec.part("podSelector"), pod.labels)
-    ]
+    policies = (one for one in snapshot.of("NetworkPolicy") if one.namespace == pod.namespace and restricts(one))
+    return [policy for policy in policies if matches_selector(policy.spec.part("podSelector"), pod.labels)]
 
 
 def _accepts_namespace(policy: KubeObject, source: str, source_labels: Mapping[str, str]) -> bool:

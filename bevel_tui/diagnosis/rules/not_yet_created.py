@@ -6,11 +6,16 @@ may still be created. Without a Lease, this applies only to the results of runni
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from bevel_tui.diagnosis.finding import Pending
 from bevel_tui.diagnosis.object_fields import age, split_key
-from bevel_tui.diagnosis.relations.network_presence import at_work, has_inventory, is_installed, shows_releases
+from bevel_tui.diagnosis.relations.network_presence import (
+    at_work,
+    has_inventory,
+    is_installed,
+    list_observed_steps,
+    list_rendered,
+    shows_releases,
+)
 from bevel_tui.records.network_record import CREATED, HOME, founding_name
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.records.steps import ObjectRef
@@ -55,25 +60,16 @@ def _has_left_nothing(snapshot: Snapshot, step: SnapshotStep) -> bool:
 
 def find_pending_objects(snapshot: Snapshot, cluster: ClusterSnapshot) -> Pending:
     """The planned objects that this cluster lacks and that may still be created."""
-    refs: list[ObjectRef] = []
-    for network in snapshot.networks:
-        working = at_work(snapshot, network.name)
-        for step in (step for step in network.steps if step.cluster == cluster.cluster):
-            if working or _may_be_written(cluster, step):
-                refs += _list_absent_objects(cluster, step)
+    refs = set()
+    for network, home, step in list_observed_steps(snapshot):
+        if home.cluster == cluster.cluster and (at_work(snapshot, network.name) or _may_be_written(cluster, step)):
+            for kind, namespace, name in map(split_key, (*step.renders, *step.produces)):
+                if not cluster.knows(kind) or cluster.find(kind, namespace, name) is None:
+                    refs.add(ObjectRef("", kind, name, namespace or None))
     return frozenset(refs)
-
-
-def _list_absent_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> Iterator[ObjectRef]:
-    for kind, namespace, name in map(split_key, (*step.renders, *step.produces)):
-        if not cluster.knows(kind) or cluster.find(kind, namespace, name) is None:
-            yield ObjectRef("", kind, name, namespace or None)
 
 
 def _may_be_written(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     """Whether a Job of the step is still running or has just ended, so that it may create the object."""
-    for key in step.renders:
-        job = cluster.find(*split_key(key)) if key.startswith("Job/") else None
-        if job and not job.condition("Failed").is_true and age(cluster, job.condition("Complete").changed_at) < _LAG:
-            return True
-    return False
+    jobs = (job for job in list_rendered(cluster, step, "Job") if not job.condition("Failed").is_true)
+    return any(age(cluster, job.condition("Complete").changed_at) < _LAG for job in jobs)

@@ -7,14 +7,15 @@ ignored if a later line shows that it has ended.
 
 from __future__ import annotations
 
-import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import product
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import Pending, end_sentence, extend_cause, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, end_sentence, extend_cause, kubectl, locate
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, UNKNOWN, has_advice, list_placeholders
-from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
+from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, explain_response_flags
 from bevel_tui.diagnosis.logs.log_lines import (
     CALM,
@@ -37,27 +38,27 @@ from bevel_tui.diagnosis.messages.main_error import (
     find_main_error,
     quote_details,
 )
-from bevel_tui.diagnosis.object_fields import age, find_service_pods, quote, read_log
+from bevel_tui.diagnosis.object_fields import age, find_service_pods, quote, read_logs
 from bevel_tui.diagnosis.relations.rollouts import SETTLED, is_newly_ready, is_starting
 from bevel_tui.diagnosis.rules.log_patterns import list_objects_behind
-from bevel_tui.diagnosis.rules.storage import advise_on_full_disk, build_resize_arguments
+from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: substrate: client/informant/src/display.rs
-_FINAL = re.compile(r"best: #(?P<best>\d+) .*finali[sz]ed #(?P<final>\d+)")
+_FINAL = LazyRegex(r"best: #(?P<best>\d+) .*finali[sz]ed #(?P<final>\d+)")
 #: minimum number of blocks that are not finalized yet, and of blocks created between the two lines, for a finding
 _AHEAD, _MADE = 20, 5
 
 #: times, addresses, hashes and large numbers. Status codes and small counts can decide whether a pattern matches
-_VARYING = re.compile(r"\d[\da-f.:-]{3,}")
+_VARYING = LazyRegex(r"\d[\da-f.:-]{3,}")
 
 #: age in seconds of the oldest lines that are read
 RECENT = 300
 #: controller-runtime's error for an object that its cache lacks, also inside a quoted text
-_NOT_FOUND = re.compile(r'\b(?P<kind>[A-Z]\w{1,60}) \\?"(?P<name>[\w.-]{1,253})\\?" not found')
-_SERVICE_LOOKUP = re.compile(
+_NOT_FOUND = LazyRegex(r'\b(?P<kind>[A-Z]\w{1,60}) \\?"(?P<name>[\w.-]{1,253})\\?" not found')
+_SERVICE_LOOKUP = LazyRegex(
     r"dial tcp: lookup (?P<service>[\w-]+)\.(?P<namespace>[\w-]+)(?:\.svc\S*)?(?: on \S+)?: no such host"
 )
 
@@ -92,35 +93,47 @@ class _KnownLine(NamedTuple):
     log: tuple[str, ...]
 
 
+#: the relevant lines of a container, and their known problem
+_ReadLog = tuple[tuple[str, ...], _KnownLine | None]
+
+
 def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report the problems in the logs of pods that are ready."""
+    """Report the known problems in the logs of pods that are ready."""
     shared: dict[tuple[str, str | None], list[tuple[Pod, _KnownLine]]] = {}
-    for pod in _list_ready_pods(snapshot):
-        complaints: dict[str, list[str]] = {}
-        for container in pod.all_statuses:
-            log = _read_relevant_log(snapshot, pod, container.name)
-            known = _find_known_line(log)
+    for pod, logs in _read_ready_pods(snapshot):
+        for container, (_, known) in logs.items():
             if known and known.entry.is_shared:
                 shared.setdefault((known.entry.code, pod.namespace), []).append((pod, known))
             elif known:
-                yield _log_finding(snapshot, pod, known, f"Container {container.name} is running, but ")
-            elif lasting_complaints := _list_lasting_complaints(log, snapshot.now):
-                complaints[container.name] = lasting_complaints
-        if complaints:
-            yield _report_complaints(snapshot, pod, complaints)
+                yield _log_finding(snapshot, pod, known, f"Container {container} is running, but ")
     for reports in shared.values():
         yield _log_finding(snapshot, *reports[0], f"{', '.join(pod.name for pod, _ in reports[:4])}: ")
 
 
-def _list_ready_pods(snapshot: ClusterSnapshot) -> list[Pod]:
-    return [pod for pod in snapshot.of("Pod") if snapshot.logs and pod.is_ready and not pod.is_being_deleted]
+def report_complaints(snapshot: ClusterSnapshot, past_lines: Container[tuple[str, str]]) -> Iterator[Finding]:
+    """Report POD-LOG for the other warnings and errors of these pods. `diagnose` only uses it as a cause."""
+    for pod, logs in _read_ready_pods(snapshot):
+        complaints = {}
+        for container, (log, known) in logs.items():
+            new_lines = [line for line in log if (pod.name, line) not in past_lines]
+            if not known and (lasting_complaints := _list_lasting_complaints(new_lines, snapshot.now)):
+                complaints[container] = lasting_complaints
+        if complaints:
+            yield _report_complaints(snapshot, pod, complaints)
 
 
-def _read_relevant_log(snapshot: ClusterSnapshot, pod: Pod, container: str) -> tuple[str, ...]:
-    return tuple(line for line in read_log(snapshot, pod, container) if not _is_unrelated(snapshot, line))
+@cache_in_snapshot
+def _read_ready_pods(snapshot: ClusterSnapshot) -> list[tuple[Pod, dict[str, _ReadLog]]]:
+    pods = (pod for pod in snapshot.of("Pod") if snapshot.logs and pod.is_ready and not pod.is_being_deleted)
+    return [(pod, {name: _judge_log(snapshot, log) for name, log in read_logs(snapshot, pod).items()}) for pod in pods]
 
 
-def _list_lasting_complaints(lines: tuple[str, ...], now: float) -> list[str]:
+def _judge_log(snapshot: ClusterSnapshot, log: tuple[str, ...]) -> _ReadLog:
+    lines = tuple(line for line in log if not _is_unrelated(snapshot, line))
+    return lines, _find_known_line(lines)
+
+
+def _list_lasting_complaints(lines: list[str], now: float) -> list[str]:
     """The complaints in a log. Warnings that have ended, entries of an access log, and connections that have failed only once, count
     if there is nothing else. A complaint that was not repeated counts unless a repeated one is as grave."""
     complaints = _drop_unless_all(list(filter(is_complaint, lines)), lambda line: is_ended_warning(line, now))
@@ -164,7 +177,6 @@ def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:
 
 
 def _report_complaints(snapshot: ClusterSnapshot, pod: Pod, complaints: dict[str, list[str]]) -> Finding:
-    """Report POD-LOG for the warnings and errors of a running pod, which are by container. `diagnose` only uses it as a cause."""
     container, *other_containers = sorted(complaints, key=lambda each: min(map(read_level, complaints[each])))
     message = quote(find_main_error(complaints[container]))
     others = explain_response_flags(message) or describe_other_errors(complaints[container], message)
@@ -175,11 +187,8 @@ def _report_complaints(snapshot: ClusterSnapshot, pod: Pod, complaints: dict[str
     if other_containers:
         others = f" Container {other_containers[0]} reports: {quote(find_main_error(complaints[other_containers[0]]))}"
     quotation = f"{end_sentence(message)}{others}" if others else message
-    return make_finding(
+    return locate(snapshot, "Pod", pod).report(
         "POD-LOG",
-        snapshot,
-        "Pod",
-        pod,
         f"Container {container} in pod {pod.name} is running, but reports: {quotation}",
         remedy,
         command=kubectl(pod.namespace, f"logs {pod.name} -c {container} --tail=100"),
@@ -210,49 +219,52 @@ def _find_known_line(lines: tuple[str, ...]) -> _KnownLine | None:
 
 
 def _is_about(code: str, line: str) -> bool:
-    return any(entry.code == code for entry, _ in match_entries(load_table("running_logs"), line))
+    return any(entry.code == code and entry.search(line) for entry in load_table("running_logs"))
 
 
 def _log_finding(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introduction: str) -> Finding:
-    entry = known.entry
-    placeholders = _read_placeholders(pod, known)
-    quotation, remedy = _explain_line(pod, known, placeholders)
-    command = kubectl(placeholders["ns"], f"logs {pod.name} --tail=100")
-    if entry.code == "PVC-FULL" and (resize := build_resize_arguments(snapshot, pod)):
-        command = kubectl(placeholders["ns"], resize)
-    elif entry.command:
-        command = kubectl(None, entry.command.format(**placeholders))
-    blames = []
-    if host := placeholders["host"]:
-        # a headless Service without endpoints has no record
-        blames = list(list_objects_behind(snapshot, pod, host)) if entry.code == "POD-RESOLVE" else [f"Host//{host}"]
+    entry, match = known.entry, known.entry.search(known.line)
+    groups = {key: value for key, value in match.groupdict().items() if value} if match else {}
+    placeholders = {
+        "ns": pod.namespace or "default",
+        "pod": pod.name,
+        "names": "",
+        "host": groups.get("other", ""),
+        **groups,
+    }
+    remedy: str = entry.remedy.fill(**placeholders)
+    command = (
+        kubectl(None, entry.command.format(**placeholders))
+        if entry.command
+        else kubectl(placeholders["ns"], f"logs {pod.name} --tail=100")
+    )
+    if entry.code == "PVC-FULL":
+        remedy, resize = advise_on_full_disk(snapshot, pod)
+        command = resize or command
+    quotation, remedy = _explain_line(known, remedy)
     problem = f"{introduction}{entry.cause.format(**placeholders)}."
-    finding = make_finding(
+    finding = locate(snapshot, "Pod", pod).report(
         entry.code,
-        snapshot,
-        "Pod",
-        pod,
         problem,
         remedy,
         command=command,
         evidence=(known.line,),
-        blames=blames,
+        blames=_list_blames(snapshot, pod, entry.code, placeholders["host"]),
         severity=entry.severity,
         facts=Facts(quotation=quotation or quote(extract_message(known.line)), problem=problem, is_from_ready_pod=True),
     )
     return extend_cause(finding, f"Its log shows: {quotation}") if quotation else finding
 
 
-def _read_placeholders(pod: Pod, known: _KnownLine) -> dict[str, str]:
-    match = known.entry.search(known.line)
-    groups = {key: value for key, value in match.groupdict().items() if value} if match else {}
-    return {"ns": pod.namespace or "default", "pod": pod.name, "names": "", "host": groups.get("other", ""), **groups}
+def _list_blames(snapshot: ClusterSnapshot, pod: Pod, code: str, host: str) -> Iterable[str]:
+    if host and code == "POD-RESOLVE":  # a headless Service without endpoints has no record
+        return list_objects_behind(snapshot, pod, host)
+    return [f"Host//{host}"] if host else []
 
 
-def _explain_line(pod: Pod, known: _KnownLine, placeholders: dict[str, str]) -> tuple[str, str]:
-    """The quotation and the remedy."""
+def _explain_line(known: _KnownLine, remedy: str) -> tuple[str, str]:
+    """The quotation, and the remedy with what the other lines of the log tell."""
     entry, line, log = known
-    remedy = advise_on_full_disk(pod) if entry.code == "PVC-FULL" else entry.remedy.fill(**placeholders)
     if entry.is_shared:  # the loss of a leader is the symptom of any other known problem
         other = _find_known_line(tuple(other_line for other_line in log if not _is_about(entry.code, other_line)))
         if other and not list_placeholders(other.entry.remedy):

@@ -12,14 +12,16 @@ from dataclasses import replace
 from itertools import combinations
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate
 from bevel_tui.diagnosis.indexes import group_pairs
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_failure, split_count
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
 from bevel_tui.diagnosis.object_fields import age, events_about, identify_object, list_claims
 from bevel_tui.diagnosis.relations.autoscaling import AutoscalerAnswer, compute_remaining_wait, find_newest_answer
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program, find_stopped_component, list_mentions
-from bevel_tui.diagnosis.rules.storage import list_unbound_claims
+from bevel_tui.diagnosis.rules.missing_objects import MISSING_CLAIM
+from bevel_tui.diagnosis.rules.storage import needs_missing_class
 from bevel_tui.records.findings import Finding, Severity
 from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, Pod
 from bevel_tui.records.problem import Problem
@@ -36,36 +38,34 @@ UNSEEN = 60.0
 VOLUME_PROVISIONING = 180.0
 
 #: what the scheduler has tried after it found no node
-_AFTER_REASONS = re.compile(r" (?:preemption:|no new claims to deallocate).*", re.DOTALL)
+_AFTER_REASONS = LazyRegex(r"(?s) (?:preemption:|no new claims to deallocate).*")
 _UNBOUND = "unbound immediate PersistentVolumeClaims"
-_CLAIM = re.compile(r'persistentvolumeclaim "[^"]+" not found')
 #: taints for a node's state, which presets should not tolerate [kubernetes: well-known labels and taints]
-_STATE = re.compile(
+_STATE = LazyRegex(
     r"node\.kubernetes\.io/(?:not-ready|unreachable|out-of-service|network-unavailable|(?:memory|disk|pid)-pressure)$"
     r"|/uninitialized$|agent-not-ready$|(?i:impaired|unhealthy|shutdown|deadlock|disrupt|ToBeDeleted|termination|unregistered)"
 )
-_CONTROL_PLANE = re.compile(r"node-role\.kubernetes\.io/(?:control-plane|master)")
+_CONTROL_PLANE = LazyRegex(r"node-role\.kubernetes\.io/(?:control-plane|master)")
 #: cluster-autoscaler: "max node group size reached", "max cluster cpu limit reached"; karpenter: "exceed limits"
-_LIMIT = re.compile(
-    r"\bmax(?:imum)? [\w ,]{1,40} reached|\b(?:[\w-]+ ){0,4}exceeds? limits(?: for \w+(?::? \\?\"[\w.-]+\\?\")?)?",
-    re.IGNORECASE,
+_LIMIT = LazyRegex(
+    r"(?i)\bmax(?:imum)? [\w ,]{1,40} reached|\b(?:[\w-]+ ){0,4}exceeds? limits(?: for \w+(?::? \\?\"[\w.-]+\\?\")?)?"
 )
 #: the introduction of a refusal [cluster-autoscaler: processors/status; karpenter: provisioning/scheduling]
-_REFUSAL = re.compile(
+_REFUSAL = LazyRegex(
     r"^.*?(?:didn't trigger scale-up(?: \((?P<remark>[^)]*)\)$| \([^)]*\))?|(?:Could not|Failed to) schedule pod)[:,]? ?"
 )
 #: codes of resources that the nodes lack, and messages about nodes that a pod excludes itself
 _SIZES = frozenset({"POD-SCHED-CPU", "POD-SCHED-MEM", "POD-SCHED-TOOMANY"})
-_SELECTOR = re.compile(r"didn't match (?:pod's )?node (?:selector|affinity)|node affinity/selector", re.IGNORECASE)
+_SELECTOR = LazyRegex(r"(?i)didn't match (?:pod's )?node (?:selector|affinity)|node affinity/selector")
 #: karpenter: pkg/scheduling/requirements.go
-_UNKNOWN_LABEL = re.compile(r'label "([^"]+)" does not have known values')
-_INSUFFICIENT = re.compile(r"\bInsufficient \w")
+_UNKNOWN_LABEL = LazyRegex(r'label "([^"]+)" does not have known values')
+_INSUFFICIENT = LazyRegex(r"\bInsufficient \w")
 #: the scheduler finds no node of the selected group, and the autoscaler thinks that a new one is too small
 _DECLARE_RESOURCES = (
     "Compare the pod's requests with the machines of its node group. If they fit, declare the resource in the template from which "
     "the autoscaler sizes an empty group (AWS: the tag k8s.io/cluster-autoscaler/node-template/resources/NAME)."
 )
-_BOUND = re.compile(r"volume node affinity conflict|PersistentVolume's node affinity|no available volume zone")
+_BOUND = LazyRegex(r"volume node affinity conflict|PersistentVolume's node affinity|no available volume zone")
 
 
 def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -81,9 +81,10 @@ def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> It
 
 def _waits_for_claim(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: float) -> bool:
     """Whether a claim is missing or lacks its class, which other rules report, or is about to get its volume."""
-    if list_unbound_claims(snapshot, pod) or _CLAIM.search(message):
+    claims = list_claims(snapshot, pod)
+    if any(needs_missing_class(snapshot, claim) for claim in claims) or MISSING_CLAIM.search(message):
         return True
-    return _UNBOUND in message and _volumes_come(snapshot, pod, waited)
+    return _UNBOUND in message and bool(claims) and _volumes_come(snapshot, claims, waited)
 
 
 def _report_refusal(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: float) -> Finding:
@@ -100,11 +101,8 @@ def _report_refusal(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: f
         severity = "info"
     elif scaling.kind == "refuses" and not needs_no_node:
         cause, remedy = _add_autoscaler_refusal(problem, scaling.message, message)
-    return make_finding(
+    return locate(snapshot, "Pod", pod).report(
         problem.code,
-        snapshot,
-        "Pod",
-        pod,
         f"Pod {pod.name} is not scheduled: {cause}.",
         remedy,
         severity="error" if is_final else severity,
@@ -153,13 +151,9 @@ def _add_node_facts(snapshot: ClusterSnapshot, pod: Pod, problem: Problem, messa
 
 def _describe_missing_labels(snapshot: ClusterSnapshot, pod: Pod) -> str:
     """A remark with the labels in a pod's node selector that no node has. Empty if there are none."""
-    selector = pod.pod_spec.node_selector
-    missing_labels = [
-        f"{key}={value}"
-        for key, value in selector.items()
-        if snapshot.knows("Node") and not any(node.labels.get(key) == value for node in snapshot.of("Node"))
-    ]
-    return f" (no node has the label {', '.join(missing_labels)})" if missing_labels else ""
+    node_labels = {label for node in snapshot.of("Node") for label in node.labels.items()}
+    missing = [f"{key}={value}" for key, value in pod.pod_spec.node_selector.items() if (key, value) not in node_labels]
+    return f" (no node has the label {', '.join(missing)})" if missing and snapshot.knows("Node") else ""
 
 
 def _list_reasons(message: str) -> list[str]:
@@ -181,11 +175,8 @@ def report_unseen_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
             program = find_program(snapshot, identify_object("Pod", pod), "scheduler")
             cause = program.described_state if program else f"its scheduler {scheduler} is not responding"
             remedy = f"Start the scheduler {scheduler}, or remove schedulerName from the pod's template."
-        yield make_finding(
+        yield locate(snapshot, "Pod", pod).report(
             "POD-SCHED",
-            snapshot,
-            "Pod",
-            pod,
             f"Pod {pod.name} is not scheduled: {cause}.",
             remedy,
             command=kubectl(pod.namespace, f"get pod {pod.name} -o jsonpath={{.spec.schedulerName}}"),
@@ -216,11 +207,8 @@ def report_gated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[F
         gates = ", ".join(gate.text("name") for gate in pod.spec.parts("schedulingGates"))
         program = find_program(snapshot, identify_object("Pod", pod), "gate")
         state = f" {program.described_state[0].upper()}{program.described_state[1:]}." if program else ""
-        yield make_finding(
+        yield locate(snapshot, "Pod", pod).report(
             "POD-SCHED",
-            snapshot,
-            "Pod",
-            pod,
             f"Pod {pod.name} is not scheduled: it has the scheduling gate {gates}.{state}",
             "The program that set the gate removes it when the pod is allowed to start. Check that the program is running, and check its queues and quotas.",
             command=kubectl(pod.namespace, f"describe pod {pod.name}"),
@@ -252,10 +240,8 @@ def _add_autoscaler_refusal(problem: Problem, refusal: str, message: str) -> tup
     elif label := _UNKNOWN_LABEL.search(reason):
         remedy = f"Correct the label {label[1]} in the pod's node selector (placement.node_selector), or add it to a NodePool."
     else:
-        remedy = (
-            "Change the autoscaler's node group or NodePool so that it offers such a node. For the existing nodes: "
-        )
-        remedy += problem.remedy
+        remedy = "Change the autoscaler's node group or NodePool so that it offers such a node."
+        remedy += " For the existing nodes: " + problem.remedy
     return f"{cause}: {reason}" if reason else cause, remedy
 
 
@@ -268,14 +254,12 @@ def _add_promised_node(cause: str, *, is_overdue: bool) -> tuple[str, str]:
     return f"{cause}; the autoscaler is adding a node", "Wait for the new node to become ready."
 
 
-def _volumes_come(snapshot: ClusterSnapshot, pod: Pod, waited: float) -> bool:
-    """Whether the pod's claims are bound, so that the scheduler only has to retry, or are being provisioned without
-    warnings."""
-    claims = list_claims(snapshot, pod)
+def _volumes_come(snapshot: ClusterSnapshot, claims: list[KubeObject], waited: float) -> bool:
+    """Whether claims are bound, so that the scheduler only has to retry, or are being provisioned without warnings."""
     waiting = [claim for claim in claims if claim.phase != "Bound"]
     claim_events = (event for claim in waiting for event in events_about(snapshot, claim, "PersistentVolumeClaim"))
     refused = any(event.type == "Warning" for event in claim_events)
-    return bool(claims) and not refused and (not waiting or waited < VOLUME_PROVISIONING)
+    return not refused and (not waiting or waited < VOLUME_PROVISIONING)
 
 
 def _build_refusal(snapshot: ClusterSnapshot, pod: Pod) -> ObjectCondition:

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from itertools import combinations
 from math import inf
 
-from bevel_tui.diagnosis.finding import Pending, end_sentence, kubectl, make_finding, may_come
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, end_sentence, kubectl, locate, may_come
 from bevel_tui.diagnosis.knowledge.advice import compose_advice
 from bevel_tui.diagnosis.object_fields import (
     age,
@@ -20,14 +20,16 @@ from bevel_tui.diagnosis.object_fields import (
     has_available_pod,
     identify_object,
     is_missing,
+    list_objects,
     read_scope_settings,
     selects,
     split_key,
 )
 from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program, list_actors, list_filters
+from bevel_tui.diagnosis.relations.network_presence import list_observed_steps
 from bevel_tui.diagnosis.relations.rollouts import is_rolling_out
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
-from bevel_tui.diagnosis.rules.dependencies import list_backend_services
+from bevel_tui.diagnosis.rules.dependencies import list_backend_services, parse_key
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
@@ -57,9 +59,8 @@ def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Ite
         namespace = service.namespace or ""
         if not service.selector or namespace == "kube-system" or age(snapshot, service.created_at) < _UNSELECTED:
             continue
-        if not ready_addresses(snapshot, namespace, service.name) and not is_rolling_out(
-            snapshot, namespace, service.name
-        ):
+        has_endpoint = ready_addresses(snapshot, namespace, service.name)
+        if not has_endpoint and not is_rolling_out(snapshot, namespace, service.name):
             yield from _report_unserved_service(snapshot, service)
 
 
@@ -68,21 +69,15 @@ def _report_unserved_service(snapshot: ClusterSnapshot, service: KubeService) ->
     changes = (service.created_at, *(pod.condition("Ready").changed_at for pod in pods))
     if not pods and not _selects_workload(snapshot, service.namespace, service.selector):
         labels = ", ".join(f"{key}={value}" for key, value in sorted(service.selector.items()))
-        yield make_finding(
+        yield locate(snapshot, "Service", service).report(
             "SVC-SELECTOR",
-            snapshot,
-            "Service",
-            service,
             f"Service {service.name} does not select any pods ({labels}).",
             "Install the release that creates its pods, or correct the labels.",
             command=kubectl(service.namespace, "get pods --show-labels"),
         )
     elif min(age(snapshot, time) for time in changes) >= _ENDPOINTS:
-        yield make_finding(
+        yield locate(snapshot, "Service", service).report(
             "SVC-NOEP",
-            snapshot,
-            "Service",
-            service,
             f"Service {service.name} has no ready endpoint.",
             "Check its pods.",
             command=kubectl(service.namespace, f"get endpointslices -l kubernetes.io/service-name={service.name}"),
@@ -103,24 +98,16 @@ def _selects_workload(snapshot: ClusterSnapshot, service_namespace: str | None, 
 
 def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-DOWN for gateways without an available pod."""
-    for kind in ("Deployment", "DaemonSet"):
-        for workload in snapshot.of(kind):
-            gateway_names = {workload.name, workload.labels.get("app.kubernetes.io/name", "")}
-            if (
-                gateway_names & _GATEWAYS
-                and _is_down(workload)
-                and _time_since_change(snapshot, workload) >= _ENDPOINTS
-            ):
-                yield make_finding(
-                    "GW-DOWN",
-                    snapshot,
-                    kind,
-                    workload,
-                    f"The gateway {workload.name} has no available pod.",
-                    "No connection enters this cluster until one is ready. The events of the pods say why they are not:",
-                    command=kubectl(workload.namespace, "describe pods"),
-                    evidence=(workload.condition("Available").message,),
-                )
+    for kind, workload in list_objects(snapshot, ("Deployment", "DaemonSet")):
+        is_gateway = not _GATEWAYS.isdisjoint((workload.name, workload.labels.get("app.kubernetes.io/name")))
+        if is_gateway and _is_down(workload) and _time_since_change(snapshot, workload) >= _ENDPOINTS:
+            yield locate(snapshot, kind, workload).report(
+                "GW-DOWN",
+                f"The gateway {workload.name} has no available pod.",
+                "No connection enters this cluster until one is ready. The events of the pods say why they are not:",
+                command=kubectl(workload.namespace, "describe pods"),
+                evidence=(workload.condition("Available").message,),
+            )
 
 
 def _is_down(workload: KubeObject) -> bool:
@@ -141,50 +128,36 @@ def report_stopped_programs(snapshot: ClusterSnapshot, pending: Pending) -> Iter
     """Report GW-DOWN and DNS-EXTERNAL if the program that serves the network's routes or names runs elsewhere in the cluster, and
     has had no ready pod for longer than a normal start."""
     for actor in list_actors(snapshot):
-        if actor.role not in _STOPPED:
-            continue
-        code, serves = _STOPPED[actor.role]
-        kind, object_namespace, object_name = actor.waiting[0].split("/")
-        program = find_program(snapshot, actor.waiting[0], actor.role)
+        program = find_program(snapshot, actor.waiting[0], actor.role) if actor.role in _STOPPED else None
         if program is None or program.is_ready or not program.workloads:
             continue
-        workload_kind, workload_namespace, workload_name = program.workloads[0].split("/")
-        workload = snapshot.find(workload_kind, workload_namespace, workload_name)
-        if workload is None or _time_since_change(snapshot, workload) < _ENDPOINTS:
-            continue
-        yield make_finding(
-            code,
-            snapshot,
-            kind,
-            object_name,
-            f"{workload_kind} {workload_namespace}/{workload_name}, which {serves} {kind} {object_name}, has no ready pod.",
-            "Check its pods and their logs.",
-            where=object_namespace,
-            command=kubectl(workload_namespace, "get pods"),
-            evidence=(f"{len(actor.waiting)} objects need it",),
-        )
+        kind, namespace, name = split_key(program.workloads[0])
+        workload = snapshot.find(kind, namespace, name)
+        if workload and _time_since_change(snapshot, workload) >= _ENDPOINTS:
+            (code, serves), waiting = _STOPPED[actor.role], parse_key(snapshot.cluster, actor.waiting[0])
+            yield waiting.report(
+                code,
+                f"{kind} {namespace}/{name}, which {serves} {waiting.kind} {waiting.name}, has no ready pod.",
+                "Check its pods and their logs.",
+                command=kubectl(namespace, "get pods"),
+                evidence=(f"{len(actor.waiting)} objects need it",),
+            )
 
 
-def report_ingress_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report ING-CLASS and ING-BACKEND."""
+def report_missing_ingress_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report ING-CLASS."""
     classes = {entry.name for entry in snapshot.of("IngressClass")}
-    for route in snapshot.of("Ingress"):
-        if age(snapshot, route.created_at) < _ROUTE:
-            continue
+    for route in snapshot.of("Ingress") if snapshot.knows("IngressClass") else ():
         class_name = route.spec.text("ingressClassName")
-        if class_name and snapshot.knows("IngressClass") and class_name not in classes:
-            yield make_finding(
+        if class_name and class_name not in classes and age(snapshot, route.created_at) >= _ROUTE:
+            yield locate(snapshot, "Ingress", route).report(
                 "ING-CLASS",
-                snapshot,
-                "Ingress",
-                route,
                 f"Ingress {route.name} refers to class {class_name}, which does not exist.",
                 "Install the gateway, or correct the class. If the gateway is running, create its IngressClass.",
                 command=kubectl(None, "get ingressclass"),
                 evidence=(f"classes: {', '.join(sorted(classes)) or 'none'}",),
                 facts=Facts(ingress_class=class_name),
             )
-        yield from _report_missing_backends(snapshot, pending, route, "Ingress", "ING-BACKEND")
 
 
 #: HAProxy Ingress serves the classes whose controller begins with this name [haproxy-ingress: --controller-class]
@@ -196,11 +169,8 @@ def report_unserved_classes(snapshot: Snapshot) -> Iterator[Finding]:
     for cluster, ingress_class in _list_haproxy_classes(snapshot):
         name, controller = ingress_class.name, ingress_class.spec.text("controller")
         if controller and not controller.startswith(_HAPROXY_CONTROLLER):
-            yield make_finding(
+            yield ClusterItem(cluster.cluster, "IngressClass", "", name).report(
                 "ING-CONTROLLER",
-                cluster,
-                "IngressClass",
-                name,
                 f"IngressClass {name} names controller {controller}, so the network's gateway does not serve its Ingresses.",
                 "Find out who has replaced the class. If another controller needs it, give that controller a class with another name. "
                 f"Then delete IngressClass {name}, because its controller cannot be changed, and deploy again.",
@@ -210,19 +180,12 @@ def report_unserved_classes(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def _list_haproxy_classes(snapshot: Snapshot) -> Iterator[tuple[ClusterSnapshot, KubeObject]]:
-    for step in (step for network in snapshot.networks for step in network.steps):
-        for key in step.renders:
-            cluster = snapshot.cluster(step.cluster) if key.startswith("IngressClass/") else None
-            if cluster and _has_haproxy_ingress(cluster, step.namespace) and (obj := cluster.find(*split_key(key))):
+    for _, cluster, step in list_observed_steps(snapshot):
+        for key in (key for key in step.renders if key.startswith("IngressClass/")):
+            workloads = (one for _, one in list_objects(cluster, ("DaemonSet", "Deployment")))
+            programs = {(one.namespace, one.labels.get("app.kubernetes.io/name")) for one in workloads}
+            if (step.namespace, "haproxy-ingress") in programs and (obj := cluster.find(*split_key(key))):
                 yield cluster, obj
-
-
-def _has_haproxy_ingress(snapshot: ClusterSnapshot, gateway_namespace: str | None) -> bool:
-    return any(
-        workload.namespace == gateway_namespace and workload.labels.get("app.kubernetes.io/name") == "haproxy-ingress"
-        for kind in ("DaemonSet", "Deployment")
-        for workload in snapshot.of(kind)
-    )
 
 
 def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -233,11 +196,8 @@ def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             continue
         class_name = route.spec.text("ingressClassName")
         if not class_name and "kubernetes.io/ingress.class" not in route.annotations:
-            yield make_finding(
+            yield locate(snapshot, "Ingress", route).report(
                 "ING-IGNORED",
-                snapshot,
-                "Ingress",
-                route,
                 f"Ingress {route.name} has no class, and no controller has given it an address.",
                 "Set ingressClassName to the gateway's class. Most controllers ignore an Ingress without a class.",
                 command=kubectl(None, "get ingressclass"),
@@ -260,11 +220,8 @@ def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program
         )
         command = kubectl(namespace, f"get {kind.lower()} {name} -o yaml")
     is_guess = bool(program.workloads) and not filters  # many controllers never write an address
-    return make_finding(
+    return locate(snapshot, "Ingress", route).report(
         "ING-IGNORED",
-        snapshot,
-        "Ingress",
-        route,
         f"{cause} It runs with {filters}." if filters else cause,
         remedy,
         command=command,
@@ -280,14 +237,9 @@ def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> It
     if not any(actor.workloads and actor.waiting[0].startswith("Domain/") for actor in actors):
         return
     for route in snapshot.of("Ingress"):
-        if has_address(route) or _has_controller_event(snapshot, route):
-            continue
-        if route.spec.flag("ingressClassName"):
-            yield make_finding(
+        if route.spec.flag("ingressClassName") and not (has_address(route) or _has_controller_event(snapshot, route)):
+            yield locate(snapshot, "Ingress", route).report(
                 "ING-IGNORED",
-                snapshot,
-                "Ingress",
-                route,
                 f"Ingress {route.name} has no address in its status, so external-dns has no target for its record.",
                 "Check that the gateway's Service has an address, and that the controller publishes it (--publish-service).",
                 command=kubectl(route.namespace, f"get ingress {route.name}"),
@@ -299,26 +251,15 @@ def _has_controller_event(snapshot: ClusterSnapshot, ingress: KubeObject) -> boo
     return any("Certificate" not in event.reason for event in events_about(snapshot, ingress, "Ingress"))
 
 
-def report_mapping_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report GW-BACKEND and GW-CONFLICT for Mappings."""
-    for kind in ("Mapping", "TCPMapping"):
-        for route in snapshot.of(kind):
-            if age(snapshot, route.created_at) >= _ROUTE:
-                yield from _report_missing_backends(snapshot, pending, route, kind, "GW-BACKEND")
-    yield from _report_port_conflicts(snapshot)
-
-
-def _report_port_conflicts(snapshot: ClusterSnapshot) -> Iterator[Finding]:
+def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report GW-CONFLICT for TCPMappings."""
     first_routes: dict[tuple[str, str], KubeObject] = {}
     for route in snapshot.of("TCPMapping"):
         port, host = route.spec.text("port"), route.spec.text("host")
         first = first_routes.setdefault((port, host), route)
         if route.spec.flag("port") and route.spec.text("service") != first.spec.text("service"):
-            yield make_finding(
+            yield locate(snapshot, "TCPMapping", route if snapshot.covers(route.namespace) else first).report(
                 "GW-CONFLICT",
-                snapshot,
-                "TCPMapping",
-                route if snapshot.covers(route.namespace) else first,
                 f"TCPMappings {first.namespace}/{first.name} and {route.namespace}/{route.name} use the same port {port}.",
                 "Set a different port for each release in the preset.",
                 command=kubectl(None, "get tcpmappings -A"),
@@ -327,23 +268,12 @@ def _report_port_conflicts(snapshot: ClusterSnapshot) -> Iterator[Finding]:
 
 
 def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report GW-REFUSED and GW-BACKEND for routes of the Gateway API."""
-    for kind in GATEWAY_API_ROUTES:
-        for obj in snapshot.of(kind):
-            route = next(read_routes(kind, [obj]), None)
-            if route is None or age(snapshot, obj.created_at) < _ROUTE:
-                continue
-            yield from _report_missing_backends(snapshot, pending, obj, kind, "GW-BACKEND")
-            if refusal := describe_refusal(obj):
-                yield make_finding(
-                    "GW-REFUSED",
-                    snapshot,
-                    kind,
-                    obj,
-                    f"Gateway {route.gateway} has not accepted {kind} {obj.name}: {end_sentence(refusal)}",
-                    advise_listener(route),
-                    command=kubectl(obj.namespace, f"describe {kind.lower()} {obj.name}"),
-                )
+    """Report GW-REFUSED for routes of the Gateway API."""
+    for kind, obj in list_objects(snapshot, GATEWAY_API_ROUTES):
+        route, item = next(read_routes(kind, [obj]), None), locate(snapshot, kind, obj)
+        if route and age(snapshot, obj.created_at) >= _ROUTE and (refusal := describe_refusal(obj)):
+            cause = f"Gateway {route.gateway} has not accepted {kind} {obj.name}: {end_sentence(refusal)}"
+            yield item.report("GW-REFUSED", cause, advise_listener(route), command=item.kubectl("describe"))
 
 
 def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -375,11 +305,8 @@ def _report_host_conflict(
 ) -> Finding:
     """`target` and `is_older` describe the rival."""
     cause = f"Ingress {rival.namespace}/{rival.name} also has a route for host {host}, to Service {target}."
-    return make_finding(
+    return locate(snapshot, "Ingress", own).report(
         "GW-CONFLICT",
-        snapshot,
-        "Ingress",
-        own,
         f"{cause} The gateway uses that Ingress because it is older." if is_older else cause,
         f"Ask the owner of Ingress {rival.namespace}/{rival.name} to delete it, or to change its host.",
         command=kubectl(rival.namespace, f"describe ingress {rival.name}"),
@@ -387,29 +314,26 @@ def _report_host_conflict(
     )
 
 
-def _report_missing_backends(
-    snapshot: ClusterSnapshot, pending: Pending, route: KubeObject, kind: str, code: str
-) -> Iterator[Finding]:
-    for target in list_backend_services(route, kind):
-        service_namespace, _, service_name = target.partition("/")
-        is_readable = not service_namespace or (
-            snapshot.knows("Service") and _is_namespace_visible(snapshot, service_namespace)
-        )
-        if not is_readable or (service_name and snapshot.find("Service", service_namespace, service_name) is not None):
-            continue
-        if may_come(pending, "Service", service_name, service_namespace):
-            continue
-        yield make_finding(
-            code,
-            snapshot,
-            kind,
-            route,
-            f"{kind} {route.name} points to Service {service_name or '(no name)'} in namespace {service_namespace or '(none)'}, which does not exist.",
-            compose_advice("Install the release that creates it, or correct <<chart-values>>."),
-            command=kubectl(service_namespace, "get services"),
-            blames=(f"Service/{service_namespace}/{service_name}",),
-        )
-        return
+def report_missing_backends(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report ING-BACKEND and GW-BACKEND for the first missing Service of each route."""
+    for kind, route in list_objects(snapshot, ("Ingress", "Mapping", "TCPMapping", *GATEWAY_API_ROUTES)):
+        for target in list_backend_services(route, kind) if age(snapshot, route.created_at) >= _ROUTE else ():
+            namespace, _, name = target.partition("/")
+            if _is_service_missing(snapshot, namespace, name) and not may_come(pending, "Service", name, namespace):
+                yield locate(snapshot, kind, route).report(
+                    "ING-BACKEND" if kind == "Ingress" else "GW-BACKEND",
+                    f"{kind} {route.name} points to Service {name or '(no name)'} in namespace {namespace or '(none)'}, which does not exist.",
+                    compose_advice("Install the release that creates it, or correct <<chart-values>>."),
+                    command=kubectl(namespace, "get services"),
+                    blames=(f"Service/{target}",),
+                )
+                break
+
+
+def _is_service_missing(snapshot: ClusterSnapshot, namespace: str, name: str) -> bool:
+    if name and snapshot.find("Service", namespace, name):
+        return False
+    return not namespace or (snapshot.knows("Service") and _is_namespace_visible(snapshot, namespace))
 
 
 def _is_namespace_visible(snapshot: ClusterSnapshot, namespace: str) -> bool:
@@ -421,11 +345,7 @@ def _is_namespace_visible(snapshot: ClusterSnapshot, namespace: str) -> bool:
 def report_missing_external_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report DNS-NOEXT for Services with external-dns annotations in a cluster without external-dns. This requires
     access to all namespaces."""
-    asking = [
-        service
-        for service in snapshot.of("Service")
-        if announced(service) and age(snapshot, service.created_at) >= _ROUTE
-    ]
+    asking = [one for one in filter(announced, snapshot.of("Service")) if age(snapshot, one.created_at) >= _ROUTE]
     # a wait of a deployment only sees one namespace, and external-dns is in another one
     if not asking or not snapshot.knows("Deployment") or not snapshot.knows("Namespace"):
         return
@@ -434,11 +354,8 @@ def report_missing_external_dns(snapshot: ClusterSnapshot, pending: Pending) -> 
     if any(map(_is_external_dns, (*snapshot.of("Deployment"), *snapshot.of("StatefulSet")))):
         return
     service = asking[0]
-    yield make_finding(
+    yield locate(snapshot, "Service", service).report(
         "DNS-NOEXT",
-        snapshot,
-        "Service",
-        service,
         f"Service {service.name} requests DNS records from external-dns, which is not running in cluster {snapshot.cluster}.",
         "Install external-dns, or create the record yourself (dns.mode: manual).",
         command=kubectl(None, "get deployments -A -l app.kubernetes.io/name=external-dns"),
@@ -468,11 +385,8 @@ def report_rival_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
         first_deployment = first.setdefault(ambassador_id, deployment)
         if first_deployment is deployment:
             continue
-        yield make_finding(
+        yield locate(snapshot, "Deployment", deployment).report(
             "GW-RIVALS",
-            snapshot,
-            "Deployment",
-            deployment,
             f"Deployments {first_deployment.namespace}/{first_deployment.name} and "
             f"{deployment.namespace}/{deployment.name} both serve the routes for "
             f"ambassador_id {ambassador_id}.",
@@ -490,11 +404,8 @@ def report_foreign_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
         if kind == "Listener" and len(ignored) < len(snapshot.of(kind)):
             continue  # the others may serve the port
         for obj in ignored:
-            yield make_finding(
+            yield locate(snapshot, kind, obj).report(
                 "ING-IGNORED",
-                snapshot,
-                kind,
-                obj,
                 f"The gateway ignores {kind} {obj.name}: its ambassador_id is {', '.join(_list_ambassador_ids(obj))}, but the gateway's "
                 f"AMBASSADOR_ID is {', '.join(sorted(served_ids))}.",
                 f"Add the gateway's ID to ambassador_id in the {kind}, or change the gateway's ID. Bevel's routes have the ID default.",
@@ -519,30 +430,25 @@ def _find_router(deployment: Workload) -> str:
 
 def report_shared_owners(snapshot: Snapshot) -> Iterator[Finding]:
     """Report DNS-OWNER if external-dns has the same owner ID in two clusters, and their domain filters overlap."""
-    makers = [
-        (cluster, deployment)
-        for cluster in snapshot.clusters
-        for deployment in cluster.of("Deployment")
-        if _is_external_dns(deployment) and "told" in deployment.spec
-    ]
     reported_clusters: set[str] = set()
-    for (here, deployment), (other_cluster, other_deployment) in combinations(makers, 2):
-        if here.cluster == other_cluster.cluster or other_cluster.cluster in reported_clusters:
-            continue
-        owner, other_owner = _read_id(deployment, "--txt-owner-id"), _read_id(other_deployment, "--txt-owner-id")
-        own_domains = read_scope_settings(deployment).get("--domain-filter", "")
-        other_domains = read_scope_settings(other_deployment).get("--domain-filter", "")
-        if owner != other_owner or not has_common_domain(own_domains, other_domains):
-            continue
-        reported_clusters.add(other_cluster.cluster)
-        yield make_finding(
-            "DNS-OWNER",
-            other_cluster,
-            "Deployment",
-            other_deployment,
-            f"The external-dns instances in clusters {here.cluster} and {other_cluster.cluster} have the same "
-            f"owner ID, {owner}, so each deletes the other's records.",
-            "Set a different --txt-owner-id for each instance. The instances then recreate their records.",
-            command=kubectl(other_deployment.namespace, f"get deployment {other_deployment.name} -o yaml"),
-            evidence=(f"--txt-owner-id={owner}", f"--domain-filter={other_domains or '(all)'}"),
-        )
+    for (first, owner, domains), (rival, rival_owner, rival_domains) in combinations(_list_record_makers(snapshot), 2):
+        is_new = rival.cluster not in {first.cluster, *reported_clusters}
+        if is_new and owner == rival_owner and has_common_domain(domains, rival_domains):
+            reported_clusters.add(rival.cluster)
+            yield rival.report(
+                "DNS-OWNER",
+                f"The external-dns instances in clusters {first.cluster} and {rival.cluster} have the same "
+                f"owner ID, {owner}, so each deletes the other's records.",
+                "Set a different --txt-owner-id for each instance. The instances then recreate their records.",
+                command=rival.kubectl("get", "-o yaml"),
+                evidence=(f"--txt-owner-id={owner}", f"--domain-filter={rival_domains or '(all)'}"),
+            )
+
+
+def _list_record_makers(snapshot: Snapshot) -> Iterator[tuple[ClusterItem, str, str]]:
+    """Each external-dns whose settings are known, with its owner ID and its domain filter."""
+    for cluster in snapshot.clusters:
+        for deployment in cluster.of("Deployment"):
+            if _is_external_dns(deployment) and "told" in deployment.spec:
+                domains = read_scope_settings(deployment).get("--domain-filter", "")
+                yield locate(cluster, "Deployment", deployment), _read_id(deployment, "--txt-owner-id"), domains

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
     QUOTED,
     WARNING,
@@ -28,9 +28,9 @@ OVERDUE = 600.0
 #: minimum number of rounds of a loop, and maximum number of lines in one round
 _ROUNDS, _ROUND_LINES = 3, 15
 #: warnings about an attempt that has failed. Others may accompany normal work
-_RETRY = re.compile(r"\b(?:retry|attempt|back-?off|fail|unable)", re.IGNORECASE)
+_RETRY = LazyRegex(r"(?i)\b(?:retry|attempt|back-?off|fail|unable)")
 #: errors of shells and curl, which have no level
-_SCRIPT_ERROR = re.compile(r": (?:command not found|not found|Permission denied)$|^curl: \(\d+\) ")
+_SCRIPT_ERROR = LazyRegex(r": (?:command not found|not found|Permission denied)$|^curl: \(\d+\) ")
 
 
 def find_overdue_containers(snapshot: ClusterSnapshot) -> Iterator[tuple[Pod, str]]:
@@ -79,11 +79,8 @@ def report_stalled_containers(snapshot: ClusterSnapshot, pending: Pending) -> It
         if not error:
             continue
         may_be_waiting = any(ref.namespace == pod.namespace for ref in pending)
-        yield make_finding(
+        yield locate(snapshot, "Pod", pod).report(
             "POD-STALLED",
-            snapshot,
-            "Pod",
-            pod,
             f"Container {container} has not finished after {OVERDUE / 60:.0f} minutes, and keeps reporting: {error}",
             find_remedy(error) or UNKNOWN,
             command=kubectl(pod.namespace, f"logs {pod.name} -c {container} --tail=100"),

@@ -4,12 +4,13 @@ lost volume."""
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding, may_come
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate, may_come
 from bevel_tui.diagnosis.knowledge.advice import load_advice
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
+from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.diagnosis.object_fields import (
     age,
     events_about,
@@ -35,11 +36,27 @@ LAG = 5.0
 def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report pending claims whose class does not exist, and those without a class if there is no default."""
     for claim in snapshot.of(_CLAIM):
-        if _needs_missing_class(snapshot, claim):
-            yield _report_missing_class(snapshot, pending, claim)
+        if not needs_missing_class(snapshot, claim):
+            continue
+        problem, step = (
+            "it has no StorageClass, and the cluster has no default class",
+            "mark a StorageClass as the default",
+        )
+        if class_name := claim.spec.text("storageClassName"):
+            problem, step = f"StorageClass {class_name} does not exist", "create the class"
+        waits = may_come(pending, "StorageClass", class_name, None)
+        yield locate(snapshot, _CLAIM, claim).report(
+            "PVC-NOSC",
+            f"The claim {claim.name} cannot get a volume: {problem}.",
+            f"Set the cluster's provider or storage.provisioner in the preset, or {step}: kubectl --context CONTEXT get storageclass",
+            severity="warning" if waits else "error",
+            evidence=(*_list_messages(snapshot, claim, *_BINDING_ERRORS), f"classes: {_list_classes(snapshot)}"),
+            terminal=not waits and age(snapshot, claim.created_at) >= LAG,
+        )
 
 
-def _needs_missing_class(snapshot: ClusterSnapshot, claim: KubeObject) -> bool:
+def needs_missing_class(snapshot: ClusterSnapshot, claim: KubeObject) -> bool:
+    """Whether a claim is not bound because its class is missing."""
     # a claim with an empty class is bound manually to an existing volume, which is allowed
     if claim.phase != "Pending" or claim.spec.flag("volumeName") or claim.spec.value("storageClassName") == "":
         return False
@@ -48,29 +65,6 @@ def _needs_missing_class(snapshot: ClusterSnapshot, claim: KubeObject) -> bool:
 
 def _list_messages(snapshot: ClusterSnapshot, claim: KubeObject, *reasons: str) -> list[str]:
     return [event.message for event in events_about(snapshot, claim, _CLAIM) if event.reason in reasons]
-
-
-def _report_missing_class(snapshot: ClusterSnapshot, pending: Pending, claim: KubeObject) -> Finding:
-    problem, step = "it has no StorageClass, and the cluster has no default class", "mark a StorageClass as the default"
-    if class_name := claim.spec.text("storageClassName"):
-        problem, step = f"StorageClass {class_name} does not exist", "create the class"
-    waits = may_come(pending, "StorageClass", class_name, None)
-    return make_finding(
-        "PVC-NOSC",
-        snapshot,
-        _CLAIM,
-        claim,
-        f"The claim {claim.name} cannot get a volume: {problem}.",
-        f"Set the cluster's provider or storage.provisioner in the preset, or {step}: kubectl --context CONTEXT get storageclass",
-        severity="warning" if waits else "error",
-        evidence=(*_list_messages(snapshot, claim, *_BINDING_ERRORS), f"classes: {_list_classes(snapshot)}"),
-        terminal=not waits and age(snapshot, claim.created_at) >= LAG,
-    )
-
-
-def list_unbound_claims(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str, ...]:
-    """Names of a pod's claims that are not bound because of a missing class."""
-    return tuple(claim.name for claim in list_claims(snapshot, pod) if _needs_missing_class(snapshot, claim))
 
 
 def _lacks_storage_class(snapshot: ClusterSnapshot, claim: KubeObject, event_messages: list[str]) -> bool:
@@ -93,7 +87,7 @@ def _list_classes(snapshot: ClusterSnapshot) -> str:
 _PROVISIONING = 10.0
 
 
-def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, event_messages: list[str]) -> Finding:
+def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: list[str]) -> Finding:
     """Report PVC-LOST. The volume is either deleted, or refers to another claim, which may only have another uid."""
     volume = snapshot.find("PersistentVolume", None, claim.spec.text("volumeName")) or KubeObject()
     holder = volume.spec.part_as(ObjectReference, "claimRef")
@@ -116,16 +110,8 @@ def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, event_messa
             "Find out which of the two claims the data belongs to, and give the other claim its own volume. "
             "Do not delete either claim before you have a backup."
         )
-    return make_finding(
-        "PVC-LOST",
-        snapshot,
-        _CLAIM,
-        claim,
-        f"The claim {claim.name} has lost its volume{reason}.",
-        remedy,
-        command=command,
-        evidence=event_messages[-2:],
-    )
+    cause = f"The claim {claim.name} has lost its volume{reason}."
+    return locate(snapshot, _CLAIM, claim).report("PVC-LOST", cause, remedy, command=command, evidence=messages[-2:])
 
 
 def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -162,11 +148,8 @@ def report_reserved_volumes(snapshot: ClusterSnapshot, pending: Pending) -> Iter
             continue
         holder = volume.spec.part_as(ObjectReference, "claimRef")
         patch = '[{"op":"remove","path":"/spec/claimRef"}]'
-        yield make_finding(
+        yield locate(snapshot, _CLAIM, claim).report(
             "PVC-RELEASED",
-            snapshot,
-            _CLAIM,
-            claim,
             f"The claim {claim.name} is waiting for volume {volume.name}, which is reserved for an earlier claim "
             f"({holder.namespace}/{holder.name}) that was deleted.",
             "Remove claimRef from the volume. The new claim then binds to the volume and keeps the data.",
@@ -186,7 +169,7 @@ def _waits_for_volume(claim: KubeObject, volume: KubeObject) -> bool:
 
 #: message of the volume controller while it waits for an external provisioner [kubernetes:
 #: pkg/controller/volume/persistentvolume]
-AWAITED_DRIVER = re.compile(r"external provisioner ['\"](?P<driver>[^'\"]+)['\"]")
+AWAITED_DRIVER = LazyRegex(r"external provisioner ['\"](?P<driver>[^'\"]+)['\"]")
 #: seconds after which a driver without any events counts as missing
 _SILENT = 180.0
 
@@ -199,11 +182,8 @@ def _report_silent_driver(snapshot: ClusterSnapshot, claim: KubeObject) -> Itera
         return
     program = find_program(snapshot, identify_object(_CLAIM, claim), "driver")
     state = program.described_state if program else f"the storage driver {match['driver']} is not running"
-    yield make_finding(
+    yield locate(snapshot, _CLAIM, claim).report(
         "PVC-PROV",
-        snapshot,
-        _CLAIM,
-        claim,
         f"No volume can be created for the claim {claim.name}: {state}.",
         _advise_on_driver(snapshot, match["driver"], program),
         command=kubectl(None, "get csidrivers,storageclasses"),
@@ -220,36 +200,28 @@ def _advise_on_driver(snapshot: ClusterSnapshot, driver: str, program: AwaitedPr
     return f"Install the driver {driver} in the cluster{add_on}, or use a StorageClass whose driver is running (storage.class in the preset)."
 
 
-def advise_on_full_disk(pod: Pod) -> str:
-    """The remedy for a pod that has no space left. Only a claim can be expanded."""
-    if list_claim_names(pod):
-        return load_advice("check-full-volume")
-    return (
-        "The pod has no claim. Run df and df -i in the container to see which volume is full: "
-        "the node's disk, an emptyDir or /dev/shm. Expand it, or move the data to a larger claim."
-    )
-
-
-def build_resize_arguments(snapshot: ClusterSnapshot, pod: Pod) -> str:
-    """Arguments for kubectl that double the size of a pod's volume. Empty if the pod has several volumes, or if their
-    class does not allow it."""
+def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:
+    """The remedy for a pod that has no space left. Its command doubles the size of the pod's only claim, if the class allows that."""
     used = list_claim_names(pod)
-    claim = snapshot.find(_CLAIM, pod.namespace, used[0]) if len(used) == 1 else None
-    spec = KubeObject(claim).spec
+    if not used:
+        return Remedy(
+            "The pod has no claim. Run df and df -i in the container to see which volume is full: "
+            "the node's disk, an emptyDir or /dev/shm. Expand it, or move the data to a larger claim."
+        )
+    spec = KubeObject(snapshot.find(_CLAIM, pod.namespace, used[0]) if len(used) == 1 else None).spec
     storage_class = snapshot.find("StorageClass", None, spec.text("storageClassName"))
-    size = number(spec.value("resources", "requests", "storage"))
-    if not size or storage_class is None or not storage_class.flag("allowVolumeExpansion"):
-        return ""
-    patch = f'{{"spec":{{"resources":{{"requests":{{"storage":"{size * 2 / 2**20:.0f}Mi"}}}}}}}}'
-    return f"patch pvc {used[0]} -p '{patch}'"
+    size, command = number(spec.value("resources", "requests", "storage")), ""
+    if size and storage_class and storage_class.flag("allowVolumeExpansion"):
+        patch = f'{{"spec":{{"resources":{{"requests":{{"storage":"{size * 2 / 2**20:.0f}Mi"}}}}}}}}'
+        command = kubectl(pod.namespace, f"patch pvc {used[0]} -p '{patch}'")
+    return Remedy(load_advice("check-full-volume"), command)
 
 
 def report_failed_resizes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report PVC-RESIZE with the resizer's last message, if a claim requests more than its capacity."""
     for claim in snapshot.of(_CLAIM):
-        if claim.phase != "Bound" or has_requested_size(claim):
-            continue
-        if messages := _list_messages(snapshot, claim, "VolumeResizeFailed"):
+        is_too_small = claim.phase == "Bound" and not has_requested_size(claim)
+        if is_too_small and (messages := _list_messages(snapshot, claim, "VolumeResizeFailed")):
             current, requested = _read_sizes(claim)
             effect = f"The claim {claim.name} cannot be expanded from {current} to {requested}"
             yield report_message("resize", snapshot, claim, messages[-1], effect)
@@ -279,11 +251,8 @@ def report_bypassed_scheduler(snapshot: ClusterSnapshot, pending: Pending) -> It
         for claim in list_claims(snapshot, pod):
             reasons = {event.reason for event in events_about(snapshot, claim, _CLAIM)}
             if claim.phase == "Pending" and reasons == {"WaitForFirstConsumer"}:
-                yield make_finding(
+                yield locate(snapshot, _CLAIM, claim).report(
                     "PVC-PROV",
-                    snapshot,
-                    _CLAIM,
-                    claim,
                     f"The claim {claim.name} is waiting for the scheduler (WaitForFirstConsumer), but pod "
                     f"{pod.name} bypasses the scheduler with nodeName.",
                     "Replace nodeName in the pod's template with a nodeSelector for kubernetes.io/hostname. Then delete the pod.",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
-from bevel_tui.diagnosis.finding import Pending, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, Pending
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -55,11 +55,8 @@ def report_vault_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
         if problem is None or (vault.state in _FROM_HERE and _is_cluster_internal(snapshot, vault.address)):
             continue
         code, cause, remedy = problem
-        yield make_finding(
+        yield ClusterItem(snapshot.cluster, "Vault", "", vault.address).report(
             code,
-            snapshot,
-            "Vault",
-            vault.address,
             cause.format(address=vault.address),
             remedy,
             command=f"curl -sS {vault.address}/v1/sys/health",

@@ -11,17 +11,27 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, make_finding
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.files import expand_pattern
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.admission_refusals import AdmissionRefusal, explain_refusal, find_refusal
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
-from bevel_tui.diagnosis.object_fields import age, events_about, find_selecting_service, identify_object, quote
+from bevel_tui.diagnosis.object_fields import (
+    POD_CREATORS,
+    age,
+    find_selecting_service,
+    identify_object,
+    is_fresh,
+    list_failed_creations,
+    list_objects,
+    quote,
+)
 from bevel_tui.diagnosis.relations.awaited_controllers import find_stopped_component
 from bevel_tui.diagnosis.rules.cluster_rules import WEBHOOK_KINDS, has_no_ready_endpoint
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import KubeEvent, KubeObject, ObjectReference, Pod, Workload, WorkloadKind
+from bevel_tui.records.objects import KubeObject, ObjectReference, Pod, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -35,11 +45,8 @@ def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Itera
     condition."""
     for workload in snapshot.of("StatefulSet"):
         if pod := _find_blocking_pod(snapshot, workload):
-            yield make_finding(
+            yield locate(snapshot, "StatefulSet", workload).report(
                 "STS-STUCK",
-                snapshot,
-                "StatefulSet",
-                workload,
                 f"StatefulSet {workload.name} is waiting for its pod {pod.name}. "
                 "Until this pod is ready, the remaining pods are neither started nor updated.",
                 "Repair that pod. If the pod has an outdated template, delete it.",
@@ -50,11 +57,8 @@ def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Itera
     for workload in snapshot.of("Deployment"):
         progress = workload.condition("Progressing")
         if progress.reason == "ProgressDeadlineExceeded" and progress.is_false:
-            yield make_finding(
+            yield locate(snapshot, "Deployment", workload).report(
                 "DEP-STUCK",
-                snapshot,
-                "Deployment",
-                workload,
                 f"Deployment {workload.name} exceeded its progress deadline.",
                 "Check the Deployment's latest pods.",
                 command=kubectl(workload.namespace, f"rollout status deployment {workload.name} --timeout=1s"),
@@ -89,7 +93,7 @@ def report_zero_replicas(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
         if job.spec.flag("suspend") and job.labels.get(_HELM) == "Helm":
             cause = f"Job {job.name} is suspended, so it is not starting any pods."
             command = kubectl(job.namespace, f"""patch job {job.name} -p '{{"spec":{{"suspend":false}}}}'""")
-            yield make_finding("JOB-SUSPENDED", snapshot, "Job", job, cause, "Resume it.", command=command)
+            yield locate(snapshot, "Job", job).report("JOB-SUSPENDED", cause, "Resume it.", command=command)
 
 
 def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Workload) -> Iterator[Finding]:
@@ -97,36 +101,24 @@ def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Wor
     if service is None and workload.labels.get(_HELM) != "Helm":
         return
     consequence = f": Service {service.name} has no ready pod" if service else ""
-    changes = (
-        c for c in snapshot.changed if (c.kind, c.namespace, c.name) == (kind, workload.namespace, workload.name)
-    )
-    yield make_finding(
+    item = locate(snapshot, kind, workload)
+    changes = (change for change in snapshot.changed if (change.kind, change.namespace, change.name) == item[1:])
+    yield item.report(
         "WL-ZERO",
-        snapshot,
-        kind,
-        workload,
         f"{kind} {workload.name} is scaled to 0 replicas{consequence}.",
         "Scale up the workload, or deploy again.",
-        command=kubectl(workload.namespace, f"scale {kind.lower()} {workload.name} --replicas=1"),
+        command=item.kubectl("scale", "--replicas=1"),
         evidence=[f"changed with {change.by} {change.when}" for change in changes if change.by],
-        # a tool such as Fabric's CLI has no Service and may rest
         severity=None if service or kind == "StatefulSet" else "warning",
     )
 
 
-_CREATORS: tuple[WorkloadKind, ...] = ("Job", "StatefulSet", "ReplicaSet", "DaemonSet")
-
-
 #: messages that other rules evaluate, or that are temporary
-_ELSEWHERE = re.compile(r"error looking up service account|already exists|object is being deleted")
-#: messages that are only temporary for new workloads
-_TEMPORARY = re.compile(r"try again")
+_ELSEWHERE = LazyRegex(r"error looking up service account|already exists|object is being deleted")
 _OTHER = AdmissionRefusal(re.compile(""), "WL-CREATE", "the API server rejects them: {core}", "get events")
-_HOOK = re.compile(r'failed calling webhook "(?P<webhook>[^"]+)"')
+_HOOK = LazyRegex(r'failed calling webhook "(?P<webhook>[^"]+)"')
 #: the part of a message before the reason for a failed call
-_CALL = re.compile(r'.*failed calling webhook "[^"]+": (?:failed to call webhook: )?(?:Post \S+: )?')
-#: maximum age of current events in seconds
-_FRESH = 600.0
+_CALL = LazyRegex(r'.*failed calling webhook "[^"]+": (?:failed to call webhook: )?(?:Post \S+: )?')
 #: seconds for which refusals with an unknown reason are ignored
 _PATIENCE = 30.0
 #: the same for refusals that ask for another try
@@ -135,36 +127,23 @@ _TEMPORARY_PATIENCE = 300.0
 
 def report_refused_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report workloads that lack pods because of FailedCreate events (QUOTA, LIMIT, POD-SECURITY and others)."""
-    for kind in _CREATORS:
-        for obj in snapshot.of(kind):
-            if _lacks_pods(snapshot, kind, obj) and (refused := _find_last_refusal(snapshot, kind, obj)):
-                yield _refusal_finding(snapshot, kind, obj, *refused)
-
-
-def _find_last_refusal(snapshot: ClusterSnapshot, kind: str, workload: Workload) -> tuple[AdmissionRefusal, str] | None:
-    for event in reversed(events_about(snapshot, workload, kind)):
-        if event.reason != "FailedCreate":
-            continue
-        message = " ".join(event.message.split())
-        if refusal := find_refusal(message):
-            return refusal, message
-        patience = _TEMPORARY_PATIENCE if _TEMPORARY.search(message) else _PATIENCE
-        if not _ELSEWHERE.search(message) and age(snapshot, workload.created_at) >= patience:
-            return _OTHER, message
-    return None
+    for kind, workload, events in list_failed_creations(snapshot):
+        for event in events if _lacks_pods(snapshot, kind, workload) else ():
+            message = " ".join(event.message.split())
+            refusal, patience = find_refusal(message), _TEMPORARY_PATIENCE if "try again" in message else _PATIENCE
+            if refusal or (not _ELSEWHERE.search(message) and age(snapshot, workload.created_at) >= patience):
+                yield _refusal_finding(snapshot, kind, workload, refusal or _OTHER, message)
+                break
 
 
 def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WL-CREATE for workloads that lack pods while kube-controller-manager is down. There are no events then."""
     managers = find_stopped_component(snapshot, "kube-controller-manager")
-    for kind in (*_CREATORS, "Deployment") if managers else ():
+    for kind in (*POD_CREATORS, "Deployment") if managers else ():
         for workload in snapshot.of(kind):
             if _lacks_pods(snapshot, kind, workload) and age(snapshot, workload.created_at) >= _PATIENCE:
-                yield make_finding(
+                yield locate(snapshot, kind, workload).report(
                     "WL-CREATE",
-                    snapshot,
-                    kind,
-                    workload,
                     f"{kind} {workload.name} is missing pods, and kube-controller-manager is not ready.",
                     "Check the pods and logs of kube-controller-manager.",
                     command=kubectl("kube-system", "get pods"),
@@ -175,128 +154,111 @@ def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> I
 def _refusal_finding(
     snapshot: ClusterSnapshot, kind: str, obj: Workload, refusal: AdmissionRefusal, message: str
 ) -> Finding:
-    object_namespace = obj.namespace or ""
-    quotas = _describe_quotas(snapshot, object_namespace) if refusal.code == "QUOTA" else ()
+    item = locate(snapshot, kind, obj)
+    quotas = _describe_quotas(snapshot, item.namespace) if refusal.code == "QUOTA" else ()
     # a snapshot keeps the account in the workload's own spec
     account = obj.spec.text("serviceAccountName") or obj.pod_spec.service_account or "default"
-    explanation = explain_refusal(refusal, message, object_namespace, account)
-    why, remedy, command = explanation.cause, explanation.remedy, explanation.command
+    explanation = explain_refusal(refusal, message, item.namespace, account)
+    why, remedy = explanation.cause, explanation.remedy
     if refusal is _OTHER:
         remedy = find_remedy(message) or remedy
     elif refusal.code == "WL-CREATE" and (hook := _HOOK.search(message)):
-        call = explain_failed_call(message, hook["webhook"], _describe_webhook_config(snapshot, hook["webhook"]))
+        titles = (f" ({config_kind} {config.name})" for config_kind, config in _find_webhook_configs(snapshot, hook[0]))
+        call = explain_failed_call(message, hook["webhook"] + next(titles, ""))
         why, remedy = call.cause, call.remedy
-    return make_finding(
+    return item.report(
         refusal.code,
-        snapshot,
-        kind,
-        obj,
         f"{kind} {obj.name} cannot create its pods: {why}.",
         remedy,
         evidence=(quote(message), *quotas),
-        command=kubectl(object_namespace, command),
+        command=kubectl(item.namespace, explanation.command),
         terminal=refusal.code != "WL-CREATE",
-        blames=tuple(f"{key}//{config_name}" for key, config_name in _find_webhook_configs(snapshot, message)),
+        blames=(identify_object(*config) for config in _find_webhook_configs(snapshot, message)),
     )
 
 
-def _find_webhook_configs(snapshot: ClusterSnapshot, message: str) -> Iterator[tuple[str, str]]:
-    """(kind, name) of the webhook configurations in a message."""
-    for kind in WEBHOOK_KINDS:
-        for config in snapshot.of(kind):
-            if any(hook.flag("name") and f'"{hook.text("name")}"' in message for hook in config.parts("webhooks")):
-                yield kind, config.name
+def _find_webhook_configs(snapshot: ClusterSnapshot, message: str) -> Iterator[tuple[str, KubeObject]]:
+    """The configurations of the webhooks in a message, each after its kind."""
+    for kind, config in list_objects(snapshot, WEBHOOK_KINDS):
+        if any(hook.flag("name") and f'"{hook.text("name")}"' in message for hook in config.parts("webhooks")):
+            yield kind, config
 
 
-def _describe_webhook_config(snapshot: ClusterSnapshot, hook: str) -> str:
-    return next((f" ({kind} {config_name})" for kind, config_name in _find_webhook_configs(snapshot, f'"{hook}"')), "")
+#: by words in the error of a call, the first that fit: the code, the cause and the remedy
+_FAILED_CALLS = {
+    "certificate has expired": (
+        "WH-TRUST",
+        "the certificate for webhook {hook} has expired ({reason})",
+        "Renew the certificate and the caBundle.",
+    ),
+    "insecure algorithm": (
+        "WH-TRUST",
+        "the API server rejects the signature algorithm of the certificate for webhook {hook}: {reason}",
+        "Renew the webhook's certificate with a SHA-256 signature.",
+    ),
+    "unknown authority": (
+        "WH-TRUST",
+        "the caBundle for webhook {hook} does not match its server's certificate",
+        "Store the webhook server's CA in caBundle (restart the software that maintains it, such as cert-manager), "
+        "or delete the configuration if the software was uninstalled.",
+    ),
+    "x509|tls: ": (
+        "WH-TRUST",
+        "the TLS connection to webhook {hook} fails: {reason}",
+        "Check that the webhook serves TLS on its Service's port. Its certificate must come from the CA in caBundle, and have "
+        "the subject alternative name (SAN) SERVICE.NAMESPACE.svc.",
+    ),
+    "(?i)deadline exceeded|(?<![?&])timeout": (
+        "WH-TIMEOUT",
+        "webhook {hook} did not respond in time",
+        "Allow connections from the control plane to the port that the webhook's pods listen on (private "
+        "clusters need a firewall rule), and check the load on the pods.",
+    ),
+}
 
 
-def explain_failed_call(message: str, hook: str, config: str = "") -> Problem:
+def explain_failed_call(message: str, hook: str) -> Problem:
     """The reason why the API server could not call a webhook: an untrusted certificate, a timeout, a wrong answer, or no answer.
 
     Only the last one means that the webhook is down [apiserver: NewCallWebhookError; Go: crypto/x509, net/http].
     """
     reason = extract_core_message(_CALL.sub("", message))
-    if "certificate has expired" in message:
-        return Problem(
-            f"the certificate for webhook {hook}{config} has expired ({reason})",
-            "Renew the certificate and the caBundle.",
-            code="WH-TRUST",
-        )
-    if "insecure algorithm" in message:
-        return Problem(
-            f"the API server rejects the signature algorithm of the certificate for webhook {hook}{config}: {reason}",
-            "Renew the webhook's certificate with a SHA-256 signature.",
-            code="WH-TRUST",
-        )
-    if "unknown authority" in message:
-        return Problem(
-            f"the caBundle for webhook {hook}{config} does not match its server's certificate",
-            "Store the webhook server's CA in caBundle (restart the software that maintains it, such as cert-manager), "
-            "or delete the configuration if the software was uninstalled.",
-            code="WH-TRUST",
-        )
-    if "x509" in message or "tls: " in message:
-        return Problem(
-            f"the TLS connection to webhook {hook}{config} fails: {reason}",
-            "Check that the webhook serves TLS on its Service's port. Its certificate must come from the CA in caBundle, and have "
-            "the subject alternative name (SAN) SERVICE.NAMESPACE.svc.",
-            code="WH-TRUST",
-        )
-    if re.search(r"deadline exceeded|(?<![?&])timeout", message, re.IGNORECASE):
-        return Problem(
-            f"webhook {hook}{config} did not respond in time",
-            "Allow connections from the control plane to the port that the webhook's pods listen on (private "
-            "clusters need a firewall rule), and check the load on the pods.",
-            code="WH-TIMEOUT",
-        )
+    for words, (code, cause, remedy) in _FAILED_CALLS.items():
+        if re.search(words, message):
+            return Problem(cause.format(hook=hook, reason=reason), remedy, code=code)
     if not re.search(expand_pattern("<<no-response>>"), reason):
-        remedy: str = find_remedy(message) or NO_REMEDY + " The webhook's log may contain more details."
-        return Problem(f"the call to webhook {hook}{config} fails: {reason}", remedy, code="WL-CREATE")
+        remedy = find_remedy(message) or NO_REMEDY + " The webhook's log may contain more details."
+        return Problem(f"the call to webhook {hook} fails: {reason}", remedy, code="WL-CREATE")
     remedy = "Start its pods. If they are ready, check the port of its Service. If its software was uninstalled, delete the webhook configuration."
     if "No agent available" in message:
         remedy = "The API server reaches pods through Konnectivity, which has no running agent. Check the konnectivity-agent pods in kube-system."
     elif not re.search(r"no endpoints|connection refused|not found", message):
         remedy = "Check that its pods are ready, and that the control plane can connect to them. In an overlay network, they may need hostNetwork: true."
-    return Problem(f"webhook {hook}{config} is not responding: {extract_core_message(message)}", remedy, code="WH-DOWN")
+    return Problem(f"webhook {hook} is not responding: {extract_core_message(message)}", remedy, code="WH-DOWN")
 
 
 def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WH-TRUST and WH-TIMEOUT for the webhook's configuration, because it may affect several workloads."""
     for event in snapshot.of("Event"):
-        message = event.message
-        match = _HOOK.search(message) if event.reason == "FailedCreate" else None
-        if match is None or snapshot.now - (event.last_seen_at or 0.0) > _FRESH or _is_resolved(snapshot, event):
+        match = _HOOK.search(event.message) if event.reason == "FailedCreate" else None
+        if match is None or not is_fresh(snapshot, event):
             continue
-        for kind, config_name in _find_webhook_configs(snapshot, message):
-            call = explain_failed_call(message, match["webhook"])
-            if call.code == "WH-TRUST" or (
-                call.code == "WH-TIMEOUT" and not _has_dead_webhook(snapshot, kind, config_name)
-            ):
-                yield make_finding(
-                    call.code,
-                    snapshot,
-                    kind,
-                    config_name,
-                    f"{kind} {config_name}: {call.cause}.",
-                    call.remedy,
-                    command=kubectl(None, f"get {kind.lower()} {config_name} -o yaml"),
-                    evidence=(message,),
+        workload = snapshot.find(event.subject.kind, event.subject.namespace, event.subject.name)
+        if workload is None or not _lacks_pods(snapshot, event.subject.kind, workload):
+            continue
+        call = explain_failed_call(event.message, match["webhook"])
+        for kind, config in _find_webhook_configs(snapshot, event.message):
+            if call.code == "WH-TRUST" or (call.code == "WH-TIMEOUT" and not _has_dead_webhook(snapshot, config)):
+                item, cause = locate(snapshot, kind, config), f"{kind} {config.name}: {call.cause}."
+                yield item.report(
+                    call.code, cause, call.remedy, command=item.kubectl("get", "-o yaml"), evidence=(event.message,)
                 )
 
 
-def _has_dead_webhook(snapshot: ClusterSnapshot, kind: str, config_name: str) -> bool:
+def _has_dead_webhook(snapshot: ClusterSnapshot, config: KubeObject) -> bool:
     """Whether a webhook of the configuration has no ready endpoint, which WH-DOWN reports."""
-    hooks = KubeObject(snapshot.find(kind, None, config_name)).parts("webhooks")
+    hooks = config.parts("webhooks")
     return any(has_no_ready_endpoint(snapshot, hook.part_as(ObjectReference, "service")) for hook in hooks)
-
-
-def _is_resolved(snapshot: ClusterSnapshot, event: KubeEvent) -> bool:
-    """Whether the workload of an event has all its pods now, or no longer exists."""
-    subject = event.subject
-    obj = snapshot.find(subject.kind, subject.namespace, subject.name)
-    return obj is None or not _lacks_pods(snapshot, subject.kind, obj)
 
 
 def _lacks_pods(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> bool:
@@ -311,12 +273,9 @@ def _lacks_pods(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> bool:
     return kind == "StatefulSet" and snapshot.knows("Pod") and not all(_list_ordinal_pods(snapshot, workload))
 
 
-def _describe_quotas(snapshot: ClusterSnapshot, quota_namespace: str | None) -> tuple[str, ...]:
-    lines = []
+def _describe_quotas(snapshot: ClusterSnapshot, namespace: str) -> Iterator[str]:
     for quota in snapshot.of("ResourceQuota"):
-        if quota.namespace != quota_namespace:
-            continue
-        used, hard = quota.status.part("used"), quota.status.part("hard")
-        full = ", ".join(f"{key} {used.get(key, '0')} of {limit}" for key, limit in sorted(hard.items()))
-        lines.append(f"quota {quota.name}: {full}")
-    return tuple(lines)
+        if quota.namespace == namespace:
+            used, hard = quota.status.part("used"), quota.status.part("hard")
+            full = ", ".join(f"{key} {used.get(key, '0')} of {limit}" for key, limit in sorted(hard.items()))
+            yield f"quota {quota.name}: {full}"
