@@ -87,10 +87,10 @@ class _SavedVolumes:
         """Wait until the snapshots among the volumes are stored, and give the volumes their handles."""
         if names := self.snapshot_names:
             tell(f"waiting for the provider to store the snapshots ({len(names)})")
-            stored = dict(
-                zip(names, await volume_snapshots.wait_until_stored(access, self.namespace, names), strict=True)
-            )
-            self.volumes = [replace(v, snapshot=stored[v.snapshot["name"]]) if v.snapshot else v for v in self.volumes]
+        stored = iter(await volume_snapshots.wait_until_stored(access, self.namespace, names))  # in the same order
+        self.volumes = [
+            replace(volume, snapshot=next(stored)) if volume.snapshot else volume for volume in self.volumes
+        ]
 
     async def delete(self, access: ConnectedCluster, folder: Path) -> None:
         for volume in self.volumes:

@@ -114,20 +114,17 @@ def _explain_records(export_plan: ExportPlan) -> list[str]:
 
 
 def _explain_gaps(export_plan: ExportPlan) -> list[str]:
-    places_by_question: dict[tuple[str, str], list[str]] = {}
-    for step, dotted, question in list_open_values(export_plan):
-        places_by_question.setdefault((dotted, question), []).append(release_folder(step))
-    if not places_by_question:
+    places_by_gap: dict[tuple[str, str], list[str]] = {}
+    for step, path, command in list_open_values(export_plan):
+        places_by_gap.setdefault((path, command), []).append(release_folder(step))
+    if not places_by_gap:
         return []
     return [
         "## To fill in\n",
         "Replace the FILL-IN markers with these values, which are available only from the clusters. "
         "(No storage values are needed if the preset has `clusters[].storage` or a provider that Bevel's charts "
         "support.)\n",
-        *(
-            f"- `{path}` of {', '.join(places)}: `{question}`"
-            for (path, question), places in places_by_question.items()
-        ),
+        *(f"- `{path}` of {', '.join(places)}: `{command}`" for (path, command), places in places_by_gap.items()),
         "",
     ]
 

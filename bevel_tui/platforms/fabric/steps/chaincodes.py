@@ -312,7 +312,7 @@ class Chaincodes(FabricView):
             }
             values = self.values(organization, chaincode, peer, build_settings)
             values["global"] = {**values["global"], "material": self.material(organization, peer, *more)}
-        stores = self.peer_sets(organization, peer)
+        stores = (self.node_set(organization, "fabric-peernode", peer),)
         return self.plan_release(organization, chaincode, release, values, needs, stores_in=stores)
 
     def server(self, organization: Organization, chaincode: Chaincode, release: NamedRelease) -> ReleaseStep:

@@ -233,7 +233,7 @@ class ChannelPlanner(FabricView):
             files=tuple(files),
             traits={table.SETS_ANCHOR: has_anchor_container},
             earlier_hooks=(anchor_job,) if has_anchor_container else (),
-            stores_in=self.peer_sets(organization, peer),
+            stores_in=(self.node_set(organization, "fabric-peernode", peer),),
             awaits=self.orderer_sets(organization) if awaits_orderers else (),
         )
         return [*handoffs, step]

@@ -178,7 +178,7 @@ class Organizations(FabricView):
             traits={table.FIRST: first},
             rerun=True,
             # its pod mounts the system channel's genesis block, which contains the certificates
-            later=(self.orderer_set(organization, release.name),) if self.syschannel else (),
+            later=(self.node_set(organization, release.chart, release.name),) if self.syschannel else (),
         )
 
     def peer(

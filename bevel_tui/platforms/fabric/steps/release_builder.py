@@ -155,18 +155,15 @@ class FabricView:
         """The ConfigMap with these orderers' CA certificate, which Jobs of the namespace mount."""
         return ORDERER_TLS if self.ordered_by(organization) is organization else f"{peer}-{ORDERER_TLS}"
 
+    def node_set(self, organization: Organization, chart: str, release: str) -> ObjectRef:
+        """The StatefulSet of an orderer or a peer."""
+        return ObjectRef("apps/v1", "StatefulSet", whole_name(chart, release), self.namespace(organization))
+
     def orderer_sets(self, organization: Organization) -> tuple[ObjectRef, ...]:
         """The StatefulSets of an organization's orderers."""
-        return tuple(self.orderer_set(organization, node.name) for node in self.of_role(organization, "orderer"))
-
-    def orderer_set(self, organization: Organization, orderer: str) -> ObjectRef:
-        return ObjectRef(
-            "apps/v1", "StatefulSet", whole_name("fabric-orderernode", orderer), self.namespace(organization)
+        return tuple(
+            self.node_set(organization, node.chart, node.name) for node in self.of_role(organization, "orderer")
         )
-
-    def peer_sets(self, organization: Organization, peer: str) -> tuple[ObjectRef, ...]:
-        """The StatefulSet of a peer."""
-        return (ObjectRef("apps/v1", "StatefulSet", whole_name("fabric-peernode", peer), self.namespace(organization)),)
 
     def globals(
         self, organization: Organization, *, first: bool = False, version: bool = True, proxy: bool = True
