@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
-from ipaddress import ip_address
 
 from bevel_tui.gateways.chart_versions import GatewayChart
 from bevel_tui.network.model import Cluster, Network
@@ -16,6 +15,7 @@ from bevel_tui.platforms.common.step_ids import (
     external_dns_id,
     namespace_id,
 )
+from bevel_tui.reachability.gateway_addresses import is_ip
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
@@ -69,15 +69,7 @@ def ports_of(endpoints: Iterable[Endpoint]) -> tuple[int, ...]:
 
 def hosts_of(endpoints: Iterable[Endpoint]) -> tuple[str, ...]:
     """Return the DNS names of endpoints, sorted. Addresses (Indy) need no DNS record and are left out."""
-    return tuple(sorted({e.host for e in endpoints if e.address is None and not _is_address(e.host)}))
-
-
-def _is_address(host: str) -> bool:
-    try:
-        ip_address(host)
-    except ValueError:
-        return False
-    return True
+    return tuple(sorted({e.host for e in endpoints if e.address is None and not is_ip(e.host)}))
 
 
 def build_source_ranges(network: Network) -> dict[str, list[str]]:

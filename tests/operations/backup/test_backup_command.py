@@ -88,7 +88,7 @@ async def test_a_lost_organization_comes_back_into_a_changed_network(running: Ru
         await delete_namespace(client, "carrier-bes")
 
         code, listed, told = await backup(running, tmp_path / "new")
-        assert code == 1 and "carrier-net" in told and "bevel-tui restore FILE" in told
+        assert code == 1 and "carrier-bes" in told and "bevel-tui restore FILE" in told
         assert "of supplychain" in listed and len(saved(tmp_path / "new")) == 1
 
         (tmp_path / "key").write_text(str(KEY))

@@ -14,7 +14,7 @@ from pydantic import ValidationError
 
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note, NoteKind
-from bevel_tui.platforms.common.organizations import domain_of, namespace_of
+from bevel_tui.platforms.common.organizations import default_subject, domain_of, namespace_of, read_subject
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization, PlatformSettings
@@ -272,11 +272,6 @@ class YamlReading:
         return tidy
 
 
-def default_subject(name: str) -> str:
-    """The subject of an organization without one in the preset."""
-    return f"O={name.capitalize()},L=51.50/-0.13/London,C=GB"
-
-
 @dataclass(slots=True)
 class YamlWriting:
     """A Network that is being converted to a network.yaml."""
@@ -316,7 +311,7 @@ class YamlWriting:
 
     def subject(self, organization: Organization) -> str:
         """The organization's subject as text."""
-        return organization.subject or default_subject(organization.name)
+        return read_subject(organization)
 
     def place(self, organization: Organization) -> dict[str, str]:
         """Country, state and location from the subject. Bevel's schema requires them."""
