@@ -15,12 +15,13 @@ import pytest
 
 from bevel_tui.cli.output.checks import text as table
 from bevel_tui.cli.output.checks import to_json, verdict
-from bevel_tui.cli.output.choose_renderer import choose, render, results, summarise
+from bevel_tui.cli.output.choose_renderer import choose, results
 from bevel_tui.cli.output.errors import show
 from bevel_tui.cli.output.jsonl import JsonLines
 from bevel_tui.cli.output.lines import LineRenderer
 from bevel_tui.cli.output.live import LiveView
-from bevel_tui.cli.output.renderer import Renderer
+from bevel_tui.cli.output.renderer import Renderer, render
+from bevel_tui.cli.output.summary import write
 from bevel_tui.cli.output.text_stream import TextStream, wants_colour
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import EVENTS, RunFinished
@@ -77,17 +78,13 @@ async def test_jsonl_is_objects_only_and_ends_with_run_finished(story):
     assert finished == story.done[-1]
 
 
-async def test_the_summary_follows_on_stdout_but_never_among_json(story):
+async def test_the_summary_follows_on_stdout(story):
     out, err = io.StringIO(), io.StringIO()
     lines = choose(stdout=out, stderr=err, environ={})
     await render(lines, told(story.done))
     assert out.getvalue() == ""
-    summarise(lines, results(stdout=out, environ={}))
+    write(results(stdout=out, environ={}), lines.view)
     assert out.getvalue().startswith("✓ Network supplychain (besu) is deployed and reachable")
-    jsonl = choose("jsonl", stdout=out, stderr=err, environ={})
-    before = out.getvalue()
-    summarise(jsonl, results(stdout=out, environ={}))
-    assert out.getvalue() == before
 
 
 @pytest.mark.parametrize(
@@ -183,7 +180,8 @@ def test_a_real_terminal_gets_its_cursor_back_after_sigint(tmp_path):
         textwrap.dedent(
             """
             import asyncio, os, signal, time
-            from bevel_tui.cli.output.choose_renderer import choose, render
+            from bevel_tui.cli.output.choose_renderer import choose
+            from bevel_tui.cli.output.renderer import render
             from bevel_tui.records.events import RunStarted
 
             signal.signal(signal.SIGINT, signal.default_int_handler)  # whoever runs the tests may ignore it

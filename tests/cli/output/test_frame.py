@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
-from bevel_tui.cli.output.live import frame, plain
+from bevel_tui.cli.output.live import frame
 from bevel_tui.records.events import (
     DnsRecord,
     DnsWaiting,
@@ -20,9 +20,14 @@ from bevel_tui.records.events import (
     StepStarted,
 )
 from bevel_tui.views.state import RunView
+from bevel_tui.views.state_labels import strip_styles
 from bevel_tui.views.text_width import Canvas
 
 SNAPSHOTS = Path(__file__).parent / "snapshots"
+
+
+def plain(lines):
+    return "\n".join(strip_styles(line).rstrip() for line in lines)
 
 
 def matches(name: str, picture: str) -> None:
