@@ -720,6 +720,13 @@ def test_every_rule_is_seen_to_find_something() -> None:
     assert silent == set()
 
 
+@pytest.mark.parametrize("document", [CORDA, ENTERPRISE], ids=["corda", "corda-enterprise"])
+def test_a_private_ca_for_vault_is_refused_once(document: Json) -> None:
+    vault = {"address": "https://vault.test:8200", "token": {"env": "T"}, "ca": {"file": "ca.pem"}}
+    refusals = [problem for problem in problems(network(document, ("vault", vault))) if problem.severity == E]
+    assert [(problem.code, problem.path) for problem in refusals] == [("vault-ca", ("vault", "ca"))]
+
+
 def test_host_collision() -> None:
     """Hosts lack the namespace, so twice the same validators under one domain are twice the same names."""
     assert (E, "host-collision", "organizations[1].name") in found(HOST_TWICE)

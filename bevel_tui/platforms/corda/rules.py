@@ -175,17 +175,6 @@ def check_licence(network: Network) -> Iterator[PresetProblem]:
         )
 
 
-def check_vault_ca(network: Network) -> Iterator[PresetProblem]:
-    """Vault needs a publicly trusted certificate, because Corda's charts cannot give pods another CA."""
-    if network.vault is not None and network.vault.ca is not None:
-        yield error(
-            "vault-ca",
-            ("vault", "ca"),
-            "Corda's charts do not mount Vault's CA, so their scripts would reject Vault's certificate; use a "
-            "certificate from a public CA, or http:// within a trusted network",
-        )
-
-
 RULES = (
     check_notaries,
     check_nodes,
@@ -193,5 +182,4 @@ RULES = (
     check_legal_names,
     check_certificate_names,
     check_licence,
-    check_vault_ca,
 )
