@@ -55,8 +55,9 @@ def find_objection(
         if not _is_broken_by(service.quorum, node, remaining):
             continue
         missing = _describe_missing(service, {node, *remaining}, states)
+        # the last voters may hold the only copies
         is_among_last_voters = service.kind == "consensus" and "down" in missing.values()
-        if _can_spare(service, node) or is_among_last_voters:  # they may hold the only copies
+        if _can_spare(service, node) or is_among_last_voters:
             return Objection(service, missing)
     return None
 

@@ -47,12 +47,11 @@ def check_storage(network: Network) -> Iterator[PresetProblem]:
     """Storage parameters need a provisioner. Without both, the settings of the cluster's default StorageClass apply."""
     for i, cluster in enumerate(network.clusters):
         if cluster.storage.parameters and not cluster.storage.provisioner:
-            source = (
-                "with `class`, those of that"
-                if cluster.storage.class_name
-                else "without one, those of the cluster's default"
-            )
-            text = f"parameters need a `provisioner`; {source} StorageClass apply"
+            if cluster.storage.class_name:
+                consequence = "with `class`, those of that StorageClass apply"
+            else:
+                consequence = "without one, those of the cluster's default StorageClass apply"
+            text = f"parameters need a `provisioner`; {consequence}"
             yield error("storage-parameters", ("clusters", i, "storage", "parameters"), text)
 
 

@@ -26,15 +26,18 @@ def check_node_counts(network: Network) -> Iterator[PresetProblem]:
     for i, organization in enumerate(network.organizations):
         roles = ethereum.besu_roles(organization)
         path = ("organizations", i, "besu")
-        reason = f"at most {MOST_PER_ROLE}: Bevel's hooks remove peers whose names begin with the release name, so installing or removing"
         if roles.validators > MOST_PER_ROLE:
-            text = (
-                f"{reason} validator-1 would also remove validator-10. The keys in the genesis are tied to these names"
-            )
+            text = f"{_explain_limit('validator')}. The keys in the genesis are tied to these names"
             yield error("validators-many", (*path, "validators"), text)
         if roles.members > MOST_PER_ROLE:
-            text = f"{reason} member-{organization.name}-1 would also remove member-{organization.name}-10"
-            yield error("members-many", (*path, "members"), text)
+            yield error("members-many", (*path, "members"), _explain_limit(f"member-{organization.name}"))
+
+
+def _explain_limit(prefix: str) -> str:
+    return (
+        f"at most {MOST_PER_ROLE}: Bevel's hooks remove peers whose names begin with the release name, so "
+        f"installing or removing {prefix}-1 would also remove {prefix}-10"
+    )
 
 
 def check_release_names(network: Network) -> Iterator[PresetProblem]:

@@ -7,7 +7,6 @@ Notaries are installed before nodes.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import cast
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap, ReleaseRole
 from bevel_tui.platforms.common.organizations import default_subject, domain_of, founder, namespace_of
@@ -34,8 +33,10 @@ def roles(organization: Organization) -> CordaRoles:
 
 
 def read_settings(network: Network) -> Corda | CordaEnterprise:
-    """The `platform` of a Corda network."""
-    return cast("Corda | CordaEnterprise", network.platform)
+    """The platform's settings. Raises TypeError for a network of another platform."""
+    if not isinstance(network.platform, Corda | CordaEnterprise):
+        raise TypeError(network.platform.type)
+    return network.platform
 
 
 def is_enterprise(network: Network) -> bool:

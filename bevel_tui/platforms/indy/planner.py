@@ -346,15 +346,10 @@ class _IndyPlanner(NetworkPlanner):
 
     def endpoints(self, organization: Organization, steward: str) -> Iterator[Endpoint]:
         """The two raw TCP endpoints of a steward. One that the genesis does not name has its key only in its own Secret."""
-        genesis, is_recorded = (
-            (self.locate(organization, "ConfigMap", "ptg"), GENESIS["ptg"]),
-            self.in_genesis(organization),
-        )
-        key = (
-            genesis
-            if is_recorded
-            else (self.locate(organization, "Secret", f"{steward}-node-public-verif-keys"), "value")
-        )
+        genesis = (self.locate(organization, "ConfigMap", "ptg"), GENESIS["ptg"])
+        own_key = (self.locate(organization, "Secret", f"{steward}-node-public-verif-keys"), "value")
+        is_recorded = self.in_genesis(organization)
+        key = genesis if is_recorded else own_key
         ip = self.public_ip(organization)
         host = ip if isinstance(ip, str) else f"<{'gateway' if self.exposed else 'a node'} of {organization.cluster}>"
         for side, inner, outer in self.list_ports(organization, steward):

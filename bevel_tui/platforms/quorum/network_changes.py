@@ -27,6 +27,7 @@ def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     planned: list[Step] = []
     for step in plan_with_first_genesis(planner.steps, network, past, ports):
         if node := nodes_by_step.get(step.id):
+            # the hook of a node outside the genesis would create empty keys
             keys = plan_keys(network, first, node, keys_name(node, namespace))
             keys = replace(keys, id=secret_id(first.cluster, namespace, keys.name))
             planned += [keys, replace(step, needs=(*step.needs, keys.id))]

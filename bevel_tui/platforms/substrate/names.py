@@ -6,7 +6,6 @@ Every node has two releases: its keys, which are created before the genesis, and
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import cast
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
@@ -26,8 +25,10 @@ P2P_PORT, SWARM_PORT, RPC_PORT = 30333, 4001, 9933
 
 
 def read_settings(network: Network) -> Substrate:
-    """The `platform` of a Substrate network."""
-    return cast("Substrate", network.platform)
+    """The platform's settings. Raises TypeError for a network of another platform."""
+    if not isinstance(network.platform, Substrate):
+        raise TypeError(network.platform.type)
+    return network.platform
 
 
 def roles(organization: Organization) -> SubstrateRoles:
