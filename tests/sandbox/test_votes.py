@@ -15,6 +15,9 @@ from bevel_tui.plan.build import build
 from bevel_tui.sandbox.ledgers.ethereum import programs as votes
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode
 from bevel_tui.sandbox.ledgers.ethereum.programs import extra_data, new_key
+from bevel_tui.sandbox.name_server import NameServer
+from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
+from bevel_tui.sandbox.workloads.shared_state import World
 
 
 class Clock:
@@ -28,15 +31,7 @@ def chain() -> Any:
     genesis = json.dumps(
         {"config": {"qbft": {"blockperiodseconds": 1}}, "extraData": extra_data("qbft", [k.address for k in keys[:4]])}
     )
-    world: Any = SimpleNamespace(
-        clock=Clock(),
-        sites={},
-        mounted={},
-        ledgers={},
-        rpc=None,
-        tcp_route=None,
-        active_faults=SimpleNamespace(listeners=[]),
-    )
+    world = World(Clock(), NameServer(), Catalogue([]))
     nodes = [SimulatedNode(None, {}, key, genesis, ()) for key in keys]  # type: ignore[arg-type]
     return Ledger(world), nodes
 

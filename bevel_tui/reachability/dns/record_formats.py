@@ -81,14 +81,14 @@ def _render_zone(changes: Sequence[DnsChange]) -> Iterator[str]:
 def _render_route53(changes: Sequence[DnsChange]) -> Iterator[str]:
     """Route 53 refuses an empty batch, so records that are correct are written again."""
 
-    def describe(each: RecordSet) -> dict[str, object]:
-        values = [{"Value": value} for value in each.values or each.present]
+    def describe(record_set: RecordSet) -> dict[str, object]:
+        values = [{"Value": value} for value in record_set.values or record_set.present]
         return {
-            "Action": "UPSERT" if each.values else "DELETE",
+            "Action": "UPSERT" if record_set.values else "DELETE",
             "ResourceRecordSet": {
-                "Name": f"{each.name}.",
-                "Type": each.type,
-                "TTL": each.ttl,
+                "Name": f"{record_set.name}.",
+                "Type": record_set.type,
+                "TTL": record_set.ttl,
                 "ResourceRecords": values,
             },
         }
@@ -99,52 +99,54 @@ def _render_route53(changes: Sequence[DnsChange]) -> Iterator[str]:
 
 def _render_commands(write: Callable[[RecordSet], Iterator[str]]) -> Callable[[Sequence[DnsChange]], Iterator[str]]:
     def render(changes: Sequence[DnsChange]) -> Iterator[str]:
-        for each in list_record_sets(changes):
-            yield from [f"# {each.name} {each.type} is correct"] if each.is_done else write(each)
+        for record_set in list_record_sets(changes):
+            yield from (
+                [f"# {record_set.name} {record_set.type} is correct"] if record_set.is_done else write(record_set)
+            )
 
     return render
 
 
-def _write_azure(each: RecordSet) -> Iterator[str]:
-    start = f"az network {'private-dns' if each.is_private else 'dns'} record-set {each.type.lower()}"
-    place = f'--resource-group "$RESOURCE_GROUP" --zone-name {each.zone}'
-    name = quoted(each.relative_name)
-    if not each.values:
+def _write_azure(record_set: RecordSet) -> Iterator[str]:
+    start = f"az network {'private-dns' if record_set.is_private else 'dns'} record-set {record_set.type.lower()}"
+    place = f'--resource-group "$RESOURCE_GROUP" --zone-name {record_set.zone}'
+    name = quoted(record_set.relative_name)
+    if not record_set.values:
         yield f"{start} delete {place} --name {name} --yes"
         return
-    if not each.present:
-        yield f"{start} create {place} --name {name} --ttl {each.ttl}"
-    if each.type == "CNAME":
-        yield f"{start} set-record {place} --record-set-name {name} --cname {each.values[0].rstrip('.')}"
+    if not record_set.present:
+        yield f"{start} create {place} --name {name} --ttl {record_set.ttl}"
+    if record_set.type == "CNAME":
+        yield f"{start} set-record {place} --record-set-name {name} --cname {record_set.values[0].rstrip('.')}"
         return
-    option = "--ipv4-address" if each.type == "A" else "--ipv6-address"
-    for verb, values in (("add-record", each.added), ("remove-record", each.removed)):
+    option = "--ipv4-address" if record_set.type == "A" else "--ipv6-address"
+    for verb, values in (("add-record", record_set.added), ("remove-record", record_set.removed)):
         yield from (f"{start} {verb} {place} --record-set-name {name} {option} {value}" for value in values)
 
 
-def _write_gcp(each: RecordSet) -> Iterator[str]:
-    arguments = f'{quoted(f"{each.name}.")} --zone="$MANAGED_ZONE" --type={each.type}'
-    if each.values:
-        verb = "update" if each.present else "create"
-        yield f"gcloud dns record-sets {verb} {arguments} --ttl={each.ttl} --rrdatas={','.join(each.values)}"
+def _write_gcp(record_set: RecordSet) -> Iterator[str]:
+    arguments = f'{quoted(f"{record_set.name}.")} --zone="$MANAGED_ZONE" --type={record_set.type}'
+    if record_set.values:
+        verb = "update" if record_set.present else "create"
+        yield f"gcloud dns record-sets {verb} {arguments} --ttl={record_set.ttl} --rrdatas={','.join(record_set.values)}"
     else:
         yield f"gcloud dns record-sets delete {arguments}"
 
 
-def _write_digitalocean(each: RecordSet) -> Iterator[str]:
+def _write_digitalocean(record_set: RecordSet) -> Iterator[str]:
     """doctl deletes a record by its id, so the command looks that up."""
     start = "doctl compute domain records"
-    for value in each.removed:
-        condition = f'$2 == "{each.type}" && $3 == "{each.relative_name}"'
-        if each.type != "CNAME":
+    for value in record_set.removed:
+        condition = f'$2 == "{record_set.type}" && $3 == "{record_set.relative_name}"'
+        if record_set.type != "CNAME":
             condition += f' && $4 == "{value}"'
         program = quoted(f"{condition} {{print $1}}")
-        ids = f"{start} list {each.zone} --format ID,Type,Name,Data --no-header | awk {program}"
-        yield f"{start} delete {each.zone} $({ids}) --force"
-    for value in each.added:
+        ids = f"{start} list {record_set.zone} --format ID,Type,Name,Data --no-header | awk {program}"
+        yield f"{start} delete {record_set.zone} $({ids}) --force"
+    for value in record_set.added:
         yield (
-            f"{start} create {each.zone} --record-type {each.type} --record-name {quoted(each.relative_name)} "
-            f"--record-data {value} --record-ttl {each.ttl}"
+            f"{start} create {record_set.zone} --record-type {record_set.type} --record-name {quoted(record_set.relative_name)} "
+            f"--record-data {value} --record-ttl {record_set.ttl}"
         )
 
 
@@ -158,9 +160,14 @@ def _render_nsupdate(changes: Sequence[DnsChange]) -> Iterator[str]:
         yield f"zone {zone}."
         for change in open_changes:
             yield from _list_prerequisites(change)
-            for each in list_record_sets([change]):
-                yield from (f"update delete {each.name}. {each.type} {value}" for value in each.removed)
-                yield from (f"update add {each.name}. {each.ttl} {each.type} {value}" for value in each.added)
+            for record_set in list_record_sets([change]):
+                yield from (
+                    f"update delete {record_set.name}. {record_set.type} {value}" for value in record_set.removed
+                )
+                yield from (
+                    f"update add {record_set.name}. {record_set.ttl} {record_set.type} {value}"
+                    for value in record_set.added
+                )
         yield "send"
 
 
@@ -170,11 +177,11 @@ def _list_prerequisites(change: DnsChange) -> Iterator[str]:
         yield f"prereq nxdomain {change.name}."
         return
     record_sets = list_record_sets([change])
-    for each in record_sets:
-        yield from (f"prereq yxrrset {each.name}. {each.type} {value}" for value in each.present)
-        if not each.present:
-            yield f"prereq nxrrset {each.name}. {each.type}"
-    if all(each.type != "CNAME" for each in record_sets):
+    for record_set in record_sets:
+        yield from (f"prereq yxrrset {record_set.name}. {record_set.type} {value}" for value in record_set.present)
+        if not record_set.present:
+            yield f"prereq nxrrset {record_set.name}. {record_set.type}"
+    if all(record_set.type != "CNAME" for record_set in record_sets):
         yield f"prereq nxrrset {change.name}. CNAME"
 
 

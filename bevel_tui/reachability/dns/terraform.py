@@ -36,77 +36,89 @@ def render(changes: Sequence[DnsChange], provider: str | None) -> Iterator[str]:
         yield f"# Run: bevel-tui dns -o terraform --provider {'|'.join(PROVIDERS)}"
         return
     blocks: list[str] = []
-    for each in list_record_sets(changes):
-        if not each.values:
-            blocks.append(f"# Delete {each.name} {each.type} first.")
+    for record_set in list_record_sets(changes):
+        if not record_set.values:
+            blocks.append(f"# Delete {record_set.name} {record_set.type} first.")
             continue
-        shared, *resources = _WRITERS[provider](each)
-        if each.present and provider in _NO_OVERWRITE:
-            resources[0] = f"# {each.name} {each.type} exists. Import or delete it first.\n{resources[0]}"
+        shared, *resources = _WRITERS[provider](record_set)
+        if record_set.present and provider in _NO_OVERWRITE:
+            resources[0] = f"# {record_set.name} {record_set.type} exists. Import or delete it first.\n{resources[0]}"
         blocks += [shared, *resources]
     yield "\n\n".join(dict.fromkeys(filter(None, blocks)))
 
 
-def _write_aws(each: RecordSet) -> list[str]:
-    zone = _name_zone(each)
+def _write_aws(record_set: RecordSet) -> list[str]:
+    zone = _name_zone(record_set)
     arguments = {
         "zone_id": f"data.aws_route53_zone.{zone}.zone_id",
-        **_encode(name=each.name, type=each.type, ttl=each.ttl, records=each.values),
-        **(_encode(allow_overwrite=True) if each.present else {}),
+        **_encode(name=record_set.name, type=record_set.type, ttl=record_set.ttl, records=record_set.values),
+        **(_encode(allow_overwrite=True) if record_set.present else {}),
     }
     return [
-        _write_block(f'data "aws_route53_zone" "{zone}"', _encode(name=each.zone, private_zone=each.is_private)),
-        _write_block(f'resource "aws_route53_record" "{_name_resource(each)}"', arguments),
+        _write_block(
+            f'data "aws_route53_zone" "{zone}"', _encode(name=record_set.zone, private_zone=record_set.is_private)
+        ),
+        _write_block(f'resource "aws_route53_record" "{_name_resource(record_set)}"', arguments),
     ]
 
 
-def _write_azure(each: RecordSet) -> list[str]:
-    zone, group = _name_zone(each), f"{_name_zone(each)}_resource_group"
-    shared = _write_variable(group, f"The resource group of the zone {each.zone}")
-    place = {"resource_group_name": f"var.{group}", **_encode(zone_name=each.zone)}
-    if each.is_private:  # [terraform-provider-azurerm: website/docs/guides/5.0-upgrade-guide.html.markdown]
-        lookup = {"resource_group_name": f"var.{group}", **_encode(name=each.zone)}
+def _write_azure(record_set: RecordSet) -> list[str]:
+    zone, group = _name_zone(record_set), f"{_name_zone(record_set)}_resource_group"
+    shared = _write_variable(group, f"The resource group of the zone {record_set.zone}")
+    place = {"resource_group_name": f"var.{group}", **_encode(zone_name=record_set.zone)}
+    if record_set.is_private:  # [terraform-provider-azurerm: website/docs/guides/5.0-upgrade-guide.html.markdown]
+        lookup = {"resource_group_name": f"var.{group}", **_encode(name=record_set.zone)}
         shared += f"\n\n{_AZURERM_4}\n" + _write_block(f'data "azurerm_private_dns_zone" "{zone}"', lookup)
         place = {"private_dns_zone_id": f"data.azurerm_private_dns_zone.{zone}.id"}
-    kind = f"azurerm_{'private_' if each.is_private else ''}dns_{each.type.lower()}_record"
+    kind = f"azurerm_{'private_' if record_set.is_private else ''}dns_{record_set.type.lower()}_record"
     arguments = {
         **place,
-        **_encode(name=each.relative_name, ttl=each.ttl),
-        **(_encode(record=each.values[0].rstrip(".")) if each.type == "CNAME" else _encode(records=each.values)),
+        **_encode(name=record_set.relative_name, ttl=record_set.ttl),
+        **(
+            _encode(record=record_set.values[0].rstrip("."))
+            if record_set.type == "CNAME"
+            else _encode(records=record_set.values)
+        ),
     }
-    return [shared, _write_block(f'resource "{kind}" "{_name_resource(each)}"', arguments)]
+    return [shared, _write_block(f'resource "{kind}" "{_name_resource(record_set)}"', arguments)]
 
 
-def _write_gcp(each: RecordSet) -> list[str]:
-    variable = f"{_name_zone(each)}_managed_zone"
+def _write_gcp(record_set: RecordSet) -> list[str]:
+    variable = f"{_name_zone(record_set)}_managed_zone"
     arguments = {
         "managed_zone": f"var.{variable}",
-        **_encode(name=f"{each.name}.", type=each.type, ttl=each.ttl, rrdatas=each.values),
+        **_encode(name=f"{record_set.name}.", type=record_set.type, ttl=record_set.ttl, rrdatas=record_set.values),
     }
     return [
-        _write_variable(variable, f"The name of the zone {each.zone} in Cloud DNS"),
-        _write_block(f'resource "google_dns_record_set" "{_name_resource(each)}"', arguments),
+        _write_variable(variable, f"The name of the zone {record_set.zone} in Cloud DNS"),
+        _write_block(f'resource "google_dns_record_set" "{_name_resource(record_set)}"', arguments),
     ]
 
 
-def _write_digitalocean(each: RecordSet) -> list[str]:
+def _write_digitalocean(record_set: RecordSet) -> list[str]:
     resources = (
         _write_block(
-            f'resource "digitalocean_record" "{_name_resource(each)}_{number}"',
-            _encode(domain=each.zone, name=each.relative_name, type=each.type, ttl=each.ttl, value=value),
+            f'resource "digitalocean_record" "{_name_resource(record_set)}_{number}"',
+            _encode(
+                domain=record_set.zone,
+                name=record_set.relative_name,
+                type=record_set.type,
+                ttl=record_set.ttl,
+                value=value,
+            ),
         )
-        for number, value in enumerate(each.values, start=1)
+        for number, value in enumerate(record_set.values, start=1)
     )
     return ["", *resources]
 
 
-def _name_zone(each: RecordSet) -> str:
+def _name_zone(record_set: RecordSet) -> str:
     """Two networks can share a zone and a module, so the name is that of the record's domain."""
-    return f"zone_of_{each.name.removeprefix('*.').replace('.', '_')}"
+    return f"zone_of_{record_set.name.removeprefix('*.').replace('.', '_')}"
 
 
-def _name_resource(each: RecordSet) -> str:
-    return f"{each.type.lower()}_{each.name.replace('*', 'wildcard').replace('.', '_')}"
+def _name_resource(record_set: RecordSet) -> str:
+    return f"{record_set.type.lower()}_{record_set.name.replace('*', 'wildcard').replace('.', '_')}"
 
 
 def _encode(**arguments: object) -> dict[str, str]:

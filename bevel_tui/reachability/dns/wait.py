@@ -124,10 +124,7 @@ async def gate(
                 waiting_for = "the recursive resolvers to answer"
                 yield replace(last, servers=state.servers, zone=state.zone, waiting_for=waiting_for)
             state, late = await behind_them.follow(state, agreed)
-            if state.behind and (hidden := await _look_for_private_zone(state, agreed[0], expected, resolver)):
-                state, late = hidden, 0
-        if not state.ready:
-            state = replace(state, behind={})
+            state = await _look_for_private_zone(state, agreed[0], expected, resolver)
         if state != last:
             yield state
             if not late:  # a resolver's time that runs down is no sign of life
@@ -214,11 +211,11 @@ class _Followers:
 
 async def _look_for_private_zone(
     state: GateState, public: Lookup, expected: Sequence[str], resolver: GateResolver
-) -> GateState | None:
-    """A resolver's other answer does not expire if it comes from a zone of its own. None without such a zone."""
-    private = await resolver.find_private_view(public)
+) -> GateState:
+    """A resolver's other answer does not expire if it comes from a zone of its own."""
+    private = await resolver.find_private_view(public) if state.behind else None
     if private is None or _leads_to_gateway(private, expected, await resolver.find_gateway_addresses(expected)):
-        return None
+        return state if state.ready else replace(state, behind={})
     zone = f"the private zone {private.zone.name}" if private.zone.name else "a private zone"
     answer = f"{private.name}: {_describe_wrong_answer(private, expected)}"
     problem = (

@@ -11,7 +11,7 @@ from typing import Protocol
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE
-from bevel_tui.records.objects import ContainerSpec, KubeObject, MutableObject, Object
+from bevel_tui.records.objects import ContainerSpec, ContainerStatus, KubeObject, MutableObject, Object
 from bevel_tui.records.text.quantities import number
 from bevel_tui.sandbox.apiserver.admission.mesh_injection import PROXIES
 from bevel_tui.sandbox.clock import timestamp
@@ -130,13 +130,12 @@ class ContainerRun:
             status["containerID"] = f"sandbox://{hashlib.sha256(identity.encode()).hexdigest()}"
         return status
 
-    def restore(self, found: Object | None) -> bool:
+    def restore(self, status: ContainerStatus | None) -> bool:
         """Restore the state that an earlier simulator wrote. Returns False if the container was not running."""
-        if found is None:
+        if status is None:
             return False
-        self.restarts = int(found.get("restartCount", 0))
-        self._last = dict(found.get("lastState") or {})
-        self._state = dict(found.get("state") or {})
+        self.restarts = status.restarts
+        self._last, self._state = dict(status.part("lastState")), dict(status.part("state"))
         if "terminated" in self._state:
             self.finished = self.started = True
             self._restored = self._state["terminated"].get("exitCode") == 0

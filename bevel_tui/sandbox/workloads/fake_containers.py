@@ -143,6 +143,11 @@ class PodContext:
             return {key: base64.b64decode(value) for key, value in data.items()}
         return {key: str(value).encode() for key, value in data.items()}
 
+    async def read_value(self, kind: str, name: str, key: str, *, quiet: bool = False) -> bytes:
+        """Like `read`, for one key. Empty if the object or the key is missing."""
+        data = await self.read(kind, name, quiet=quiet)
+        return b"" if data is None else data.get(key, b"")
+
     async def write_missing(self, kind: str, name: str, data: Mapping[str, str | bytes]) -> None:
         """Create an object unless kubectl get finds it."""
         if await self.read(kind, name) is None:

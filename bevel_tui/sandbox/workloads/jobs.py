@@ -54,9 +54,8 @@ class Jobs(WorkloadController):
         remaining_seconds = seconds_until_deadline(job, counts["startTime"], self.clock.speed)
         if remaining_seconds is not None:
             if remaining_seconds <= 0:
-                await self._fail(
-                    job, active, counts, "DeadlineExceeded", "Job was active longer than specified deadline"
-                )
+                message = "Job was active longer than specified deadline"
+                await self._fail(job, active, counts, "DeadlineExceeded", message)
                 return
             self._add_later(object_key(job), remaining_seconds + 0.05)
         await self.writer.status(job, counts)

@@ -95,7 +95,6 @@ class KubeletApi:
 
     def __init__(self, view: WatchCache) -> None:
         self.logs = LogStore()
-        self._view = view
         self._runner: web.AppRunner | None = None
         view.listen(["Pod"], self._handle_pod)
 

@@ -20,7 +20,7 @@ def _call(context: PodContext, url: str, method: str, *params: object) -> Any:
 
 
 async def _read_text(context: PodContext, name: str, key: str, default: str = "") -> str:
-    return (await context.read("ConfigMap", name, quiet=True) or {}).get(key, b"").decode() or default
+    return (await context.read_value("ConfigMap", name, key, quiet=True)).decode() or default
 
 
 async def _apply(context: PodContext, name: str, nodes: list[Node], *marks: str) -> None:

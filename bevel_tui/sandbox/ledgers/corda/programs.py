@@ -360,7 +360,7 @@ async def store_keys(context: PodContext) -> None:
     """Write the key stores into the node's Secret."""
     await vault_token(context)
     secret = f"{context.release}-certs"
-    key = (await context.read("Secret", secret, quiet=True) or {}).get("node.key", b"").hex()
+    key = (await context.read_value("Secret", secret, "node.key", quiet=True)).hex()
     stores = {name: key_store(name=f"{secret}{name}{key}") for name in ("nodekeystore", "sslkeystore", "truststore")}
     await context.merge("Secret", secret, {f"{name}.jks": data for name, data in stores.items()})
 

@@ -120,7 +120,7 @@ async def anchor(context: PodContext) -> None:
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
     if host not in channel.anchors:
         channel.anchors.add(host)
-        signer = (await context.read("Secret", "admin-msp", quiet=True) or {}).get("signcerts", b"")
+        signer = await context.read_value("Secret", "admin-msp", "signcerts", quiet=True)
         write_configuration(context, channel, [f"Application/{member}/AnchorPeers"], [member], signer)
     context.log("Successfully submitted channel update")
 

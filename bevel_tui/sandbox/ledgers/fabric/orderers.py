@@ -48,9 +48,9 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
                 f'Error from server (NotFound): secrets "{orderer}-{part}" not found\n'
                 "osnadmin: error: tls: failed to find any PEM data in certificate input"
             )
-    tls_secret = await context.read("Secret", f"{orderer}-tls") or {}
+    trust = await context.read_value("Secret", f"{orderer}-tls", "cacrt")
     purpose = f'osnadmin: error: Get "https://{url}/participation/v1/channels/{name}"'
-    orderer_digest = digest(await context.connect(url, tls_secret.get("cacrt", b""), purpose, 7055))
+    orderer_digest = digest(await context.connect(url, trust, purpose, 7055))
     channels = context.world.ledger(Ledgers).channels
     channel = channels.get(name)
     if channel is None or channel.block != block:

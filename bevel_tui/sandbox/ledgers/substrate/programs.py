@@ -133,8 +133,7 @@ async def _read_key_fields(context: PodContext, name: str, namespace: str) -> di
     if namespace != context.namespace:
         context.log(_format_forbidden(context, "secrets", name, namespace))
         return None
-    secret_data = await context.read("Secret", name)
-    return _parse_key_fields((secret_data or {}).get(KEYS_KEY, b""))
+    return _parse_key_fields(await context.read_value("Secret", name, KEYS_KEY))
 
 
 def _parse_key_fields(text: bytes) -> dict[str, object] | None:
@@ -164,7 +163,7 @@ async def node(context: PodContext) -> None:
     if is_mounted:
         spec = _parse_specification(context.files.get(f"{GENESIS_FOLDER}/genesis", b""))
     else:
-        spec = _parse_specification((await context.read("ConfigMap", GENESIS) or {}).get("genesis", b""))
+        spec = _parse_specification(await context.read_value("ConfigMap", GENESIS, "genesis"))
     context.log("Step 4: Retrieve secret keys from Kubernetes Secrets if available")
     match = re.search(r'secretName="([^"]*)"', context.args)
     if is_mounted:
