@@ -8,8 +8,6 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.jobs import DENIED, JobFailed, delete_leftover_jobs, name_job, require_job_rights, run_job
-from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.plan.running.rights import find_probe_namespace
@@ -50,6 +48,8 @@ async def run_probe(
 
     Errors of the cluster are not raised. `problem` contains the reason instead.
     """
+    from bevel_tui.clusters import jobs  # `status` starts no pods
+
     started = time.perf_counter()
     policies = await _list_egress_policies(access, place.namespace)
     base = PodReport(access.name, namespace=place.namespace, context=access.context, policies=policies)
@@ -58,14 +58,14 @@ async def run_probe(
         return time.perf_counter() - started
 
     labels, seconds = network_labels(network.name), START + longest_duration(questions, patience)
-    body = job(name_job("probe"), place.namespace, labels, network.probe_image, questions, timeout=patience)
+    body = job(jobs.name_job("probe"), place.namespace, labels, network.probe_image, questions, timeout=patience)
     try:
-        await require_job_rights(access, place.namespace)
-        await delete_leftover_jobs(access, network.name, place.namespace, ROLE_PROBE)
-        lines = await run_job(access, apply_to_job(network, access.name, body), seconds, tail=_LINES)
-    except JobFailed as failure:
+        await jobs.require_job_rights(access, place.namespace)
+        await jobs.delete_leftover_jobs(access, network.name, place.namespace, ROLE_PROBE)
+        lines = await jobs.run_job(access, apply_to_job(network, access.name, body), seconds, tail=_LINES)
+    except jobs.JobFailed as failure:
         problem = failure.problem
-        if problem.code == DENIED:
+        if problem.code == jobs.DENIED:
             problem = replace(problem, remedy=f"{_WITHOUT_POD} {problem.remedy}")
         return replace(base, took=took(), problem=problem)
     probe_log = read(lines)
@@ -83,6 +83,8 @@ _WITHOUT_POD = "To test without a pod, use --from here, or set probe.pods: false
 async def _list_egress_policies(access: ConnectedCluster, namespace: str) -> tuple[str, ...]:
     """The NetworkPolicies that restrict outgoing connections of all pods in a namespace. Empty if they cannot be
     read."""
+    from bevel_tui.clusters.operation import evaluate_in
+
     try:
         policies = await evaluate_in(
             access, lambda running: running.list(access.name, "networking.k8s.io/v1", "NetworkPolicy", namespace)

@@ -19,7 +19,7 @@ pytestmark = pytest.mark.sandbox
 
 NETWORK = api.load("fabric-one-cluster").model_copy(update={"name": "trade"})
 #: Imports take half of the command's processor time, about a millisecond for each module.
-MODULE_BUDGET = 600
+MODULE_BUDGET = 565
 #: what only screens, runs and other commands need
 UNUSED = (
     "textual",
@@ -29,6 +29,7 @@ UNUSED = (
     "bevel_tui.ui",
     "bevel_tui.sandbox",
     "bevel_tui.clusters.helm",
+    "bevel_tui.clusters.jobs",
     "bevel_tui.clusters.state.bundle_file",
     "bevel_tui.operations.deploy.run.run_lifecycle",
 )
