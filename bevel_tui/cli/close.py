@@ -39,7 +39,6 @@ def command(preset: str | None, dry_run: bool, yes: bool, output: str, color: st
       bevel-tui close my-network --dry-run
       bevel-tui close my-network
     """
-
     network = options.load_network(preset, decide=False)
     _refuse_adopted_network(network)
     run_options = api.RunOptions(**run_fields, journal=not dry_run, close=True, left_alone=options.get_left_alone())

@@ -51,7 +51,6 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
       bevel-tui dashboard
       bevel-tui dashboard my-network --readonly
     """
-
     if not options.shows_screens():
         raise BevelError(
             Code.USAGE,
@@ -70,7 +69,6 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
         probe=every,
         namespaces=namespaces,
     )
-
     from bevel_tui.ui.app import BevelApp
 
     appearance = read_appearance()

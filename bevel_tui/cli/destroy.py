@@ -46,7 +46,6 @@ def command(preset: str | None, yes: bool, output: str, color: str, **run_fields
       bevel-tui destroy my-network
       bevel-tui destroy my-network --purge-data
     """
-
     name = options.require_preset(preset)
     if yes:
         _refuse_guess(is_named=preset is not None)

@@ -78,7 +78,6 @@ def command(
 
 def print_missing_roles(preset: str | None, cluster: str, kubeconfig: str | None) -> int:
     """Print namespaces, roles and bindings that the cluster's owner can apply. Raises BevelError."""
-
     network = options.load_network(preset, decide=False)
     names = [network_cluster.name for network_cluster in network.clusters]
     if cluster not in names:

@@ -43,7 +43,6 @@ def _find_command(context: click.Context, name: str) -> tuple[str | None, click.
 
 def _explain_code(code: str) -> str:
     """What a code means and what to do, as Markdown. Upper and lower case are equal. Raises BevelError(USAGE)."""
-
     text = _explain_diagnosis(code.upper()) or _explain_check(code.lower()) or _explain_error(code.lower())
     if text is None:
         similar_codes = " or ".join(_list_similar_codes(code))

@@ -96,7 +96,6 @@ def _require_known_names(network: Network, arguments: LedgerArguments) -> None:
 
 
 async def _print_entry(network: Network, name: str, arguments: LedgerArguments) -> int:
-
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
 
@@ -115,7 +114,6 @@ async def _print_entry(network: Network, name: str, arguments: LedgerArguments) 
 
 
 def _open_screen(network: Network, arguments: LedgerArguments) -> int:
-
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
@@ -143,7 +141,6 @@ async def _has_simulated_cluster(network: Network, kubeconfig: str | None) -> bo
 
 async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     """Print heights and blocks, with --follow until Ctrl+C. Returns the exit code."""
-
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.views.ledger_explorer import LedgerView

@@ -22,7 +22,6 @@ def must_be_new(path: Path | None, *, force: bool) -> None:
 
 def write_preset(text: str, path: Path | None) -> None:
     """Write a preset, as JSON after `-o json`. Raises BevelError(USAGE)."""
-
     if chosen_format() == "json":
         import yaml
 

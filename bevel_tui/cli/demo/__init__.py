@@ -64,7 +64,6 @@ def command() -> int:
 
 def build_app(network: Network) -> DemoApp:
     """The application with the demo's screens. Raises BevelError for invalid settings."""
-
     from bevel_tui.cli.dashboard import build_screen
     from bevel_tui.cli.setup import build_hooks
     from bevel_tui.sandbox.practice import set_partition

@@ -231,7 +231,6 @@ def _is_manifest(name: str) -> bool:
 
 def _from_manifest(source: FolderSource | ArchiveSource, name: str, version: str) -> Tree:
     """Return a chart built from a file of plain manifests. Edge Stack publishes its CRDs only as such a file."""
-
     try:
         return source.read(name, version)
     except LookupError:

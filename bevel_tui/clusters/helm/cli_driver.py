@@ -89,7 +89,6 @@ class HelmCli:
 
     async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         """Carry out one operation; see `HelmDriver`."""
-
         if cancel is not None and cancel.is_set():
             return NOT_STARTED
         with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:

@@ -143,7 +143,6 @@ def get(
                 status=error.code,
                 headers=error.headers,
             ) from None
-
     except http.client.IncompleteRead:
         raise FetchError(f"{hide_credentials(url)} ended the connection before the download was complete") from None
     except (OSError, ValueError, http.client.HTTPException) as error:

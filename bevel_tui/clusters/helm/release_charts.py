@@ -46,7 +46,6 @@ class ReleaseCharts:
         self._override = {"ledger": ledger, "gateways": gateways}
         preset = preset or Charts()
         self._preset = {"ledger": preset.ledger, "gateways": preset.gateways}
-
         self._locator = locator or ChartLocator()
         self._keeps_placeholders = False
         self._patched_digests: dict[tuple[str, tuple[str, ...]], str] = {}

@@ -51,7 +51,6 @@ class HelmWorker:
 
     async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
         """Carry out one operation; see `HelmDriver`. Raises BevelError(HELM_MISSING) if the SDK cannot be loaded."""
-
         if cancel is not None and cancel.is_set():
             return NOT_STARTED
         request = {

@@ -41,7 +41,6 @@ async def check_charts(
     progress: Callable[[str], None] | None = None,
 ) -> list[Answer]:
     """Check the charts that `network` needs, or else all ledger charts. The two sources are those of the command line."""
-
     preset = Charts() if network is None else network.charts
     locator = ChartLocator()
     if progress is not None:
@@ -68,7 +67,6 @@ async def check_charts(
 
 def _list_needs(network: Network | None) -> list[_Need]:
     """Raises BevelError if the network has no plan."""
-
     if network is None:
         return [_Need("ledger", name, pin.version) for name, pin in bevel_release.load_release().charts.items()]
     releases = [step for step in build(network).steps if isinstance(step, ReleaseStep) and step.managed]
@@ -79,7 +77,6 @@ async def _check_source(
     locator: ChartLocator, source: ChartSource | None, needs: Sequence[_Need], *, are_required: bool
 ) -> list[Answer]:
     """Return an answer for each kind of result. Without `are_required`, nobody knows yet which of the charts are needed."""
-
     release, origin = bevel_release.load_release(), needs[0].origin
     errors: dict[str, BevelError] = {}
     changed: set[str] = set()

@@ -37,7 +37,6 @@ class LogReader:
 
     def __init__(self, client: KubeClient) -> None:
         self._client = client
-
         self._lines: dict[str, tuple[str, ...]] = {}
 
     async def read(self, requests: list[LogRequest]) -> dict[str, tuple[str, ...]]:

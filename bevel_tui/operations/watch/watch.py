@@ -256,7 +256,6 @@ class Watching:
     async def investigate(self, within: float) -> None:
         """Read more about the problems of the clusters, for at most `within` seconds: the programs that should have acted, the
         logs of components that do not answer, and manual changes, also outside the namespaces of networks."""
-
         snapshot = self.now()
         suspects = find_suspects(snapshot)
         async with limit_time(within), asyncio.TaskGroup() as group:

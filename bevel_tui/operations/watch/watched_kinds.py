@@ -38,7 +38,6 @@ class WatchedKind(NamedTuple):
     kind: str
     namespaced: bool = True
     metadata_only: bool = False
-
     place: str | None = None
     extra: bool = False
 
