@@ -101,7 +101,10 @@ class ChannelHealth:
         A voter that has left a channel keeps its last figures. A new leader needs a moment to reach its followers, too.
         """
         leaderless = [other for other in self.voters if not other.has_leader]
-        return leaderless if voter.voters and (voter.active_voters or 0) + len(leaderless) > voter.voters else []
+        # with more voters than the channel lists, those without a leader may be the ones that it has dropped
+        return (
+            leaderless if len(self.voters) <= (voter.voters or 0) < (voter.active_voters or 0) + len(leaderless) else []
+        )
 
 
 def judge_channels(readings: Iterable[LedgerFigures], pause: float = 0.0) -> dict[str, ChannelHealth]:

@@ -10,6 +10,8 @@ import pytest
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.platforms.fabric.health.probes import fabric_operations
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
+from bevel_tui.reachability.ledger_facts import read_facts
+from bevel_tui.reachability.ledger_judge import judge_channels
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.checks import CheckResult
@@ -86,6 +88,20 @@ def test_a_peer_that_gets_no_blocks_is_behind() -> None:
 )
 def test_a_channel_without_its_orderers_is_named(told: tuple[str, ...], status: str, code: str) -> None:
     assert found(*orderers(*told)) == [("orderer1", status, code)]
+
+
+@pytest.mark.parametrize(
+    ("told", "contradicted"),
+    [
+        (("1/3/3", "0/3/3", "0/0/3"), 2),
+        (("1/2/3", "0/2/3", "0/0/3"), 0),
+        (("1/3/3", "0/3/3", "0/3/3", "0/0/4"), 0),
+    ],
+    ids=["counted as active", "cut off", "dropped"],
+)
+def test_a_leaderless_voter_contradicts_those_who_count_it(told: tuple[str, ...], contradicted: int) -> None:
+    (channel,) = judge_channels(reading for one in orderers(*told) for reading in read_facts(one.facts)).values()
+    assert sum(bool(channel.list_contradictors(voter)) for voter in channel.voters) == contradicted
 
 
 class Operations(BaseHTTPRequestHandler):
