@@ -8,7 +8,7 @@ from typing import Any
 
 from bevel_tui.diagnosis.causes.root_causes import link_causes
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.finding import make_finding
+from bevel_tui.diagnosis.finding import ClusterItem
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import (
@@ -180,7 +180,7 @@ def test_a_release_that_failed_points_at_its_hook() -> None:
 
 
 def _at(code: str, kind: str, name: str, *blames: str) -> Finding:
-    return make_finding(code, "east", kind, name, "a", "b", where="org", blames=blames)
+    return ClusterItem("east", kind, "org", name).report(code, "a", "b", blames=blames)
 
 
 def test_problems_do_not_explain_each_other_in_a_circle() -> None:

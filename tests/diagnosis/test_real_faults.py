@@ -31,6 +31,8 @@ REAL = Path(__file__).parent / "real"
         ("besu-absent-validators", {"alpha", "beta"}, "LEDGER-OUTAGE"),
         ("besu-removed-peers", {"alpha", "beta"}, "NET-PARTITION"),
         ("besu-lame-delegation", {"alpha"}, "DNS-ZONE"),
+        ("besu-replaced-key", {"alpha", "beta"}, "LEDGER-VOTE"),
+        ("besu-body-limit", {"alpha"}, "CHANGED"),
     ],
 )
 def test_the_diagnosis_agrees_with_real_clients(name, failing_clients, code):

@@ -9,17 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 
+from bevel_tui.diagnosis.finding import ClusterItem
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.diagnosis.rules.dependencies import (
-    DependencyGraph,
-    DependencyNode,
-    list_blamed_nodes,
-    locate_finding,
-    parse_key,
-)
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS, is_unreached_pod
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
@@ -103,7 +98,7 @@ class LedgerCauses:
                 yield from (error for error in self._list_blamed(errors, objects) if not is_complaint(error))
                 yield from self._list_obstacles(errors, broken.far_ends)
 
-    def _list_lasting_objects(self, states: Sequence[NodeState]) -> list[DependencyNode]:
+    def _list_lasting_objects(self, states: Sequence[NodeState]) -> list[ClusterItem]:
         node_ids = {state.node.id for state in states}
         steps = [step for step in self.network.steps if step.id in node_ids]
         return [parse_key(step.cluster, key) for step in steps for key in step.renders if not key.startswith("Job/")]
@@ -120,7 +115,7 @@ class LedgerCauses:
         """The finding about the node behind a failed host, if it answers everybody but its gateway."""
         for state in self.health.nodes if failure.kind == "Host" else ():
             if failure.name.partition(":")[0] in state.hosts:
-                place = DependencyNode(state.cluster, "Pod", state.node.namespace, state.pod)
+                place = ClusterItem(state.cluster, "Pod", state.node.namespace, state.pod)
                 unreached = filter(is_unreached_pod, self._findings.values())
                 return next((finding for finding in unreached if locate_finding(finding) == place), None)
         return None
@@ -163,11 +158,11 @@ class LedgerCauses:
         roots = (self._find_root(candidate) for candidate in candidates if candidate.severity == "error")
         return next((root for root in roots if not is_complaint(root)), None)
 
-    def _list_blamed(self, findings: Sequence[Finding], dependencies: list[DependencyNode]) -> list[Finding]:
+    def _list_blamed(self, findings: Sequence[Finding], dependencies: list[ClusterItem]) -> list[Finding]:
         """The problems of workloads and of what they depend on, the closest first."""
         for _ in range(_FAR):
             dependencies = list(dict.fromkeys(chain(dependencies, *map(self._needs.of, dependencies))))
-        by_subject: dict[DependencyNode, Finding] = {}
+        by_subject: dict[ClusterItem, Finding] = {}
         for finding in findings:
             for node in list_blamed_nodes(finding):
                 by_subject.setdefault(node, finding)

@@ -141,10 +141,9 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
     answering_hosts = {split_target(c.target)[0] for c in snapshot.checks if (c.id, c.status) == ("protocol", "ok")}
     states = []
     for node in shape.nodes:
+        cluster_name = network.organizations.get(node.organization, node.cluster)
         endpoints = tuple(network.list_endpoints(node.organization, node.release))
-        unseen = NodeState(
-            node, network.organizations.get(node.organization, node.cluster), "unseen", endpoints=endpoints
-        )
+        unseen = NodeState(node, cluster_name, "unseen", endpoints=endpoints)
         state = _add_answers(_read_pods(snapshot, unseen, steps.get(node.id), shape.metrics), snapshot, network)
         cluster = snapshot.cluster(state.cluster)
         # a watch keeps the last answers from a cluster or a pod that is gone

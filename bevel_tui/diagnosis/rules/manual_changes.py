@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from itertools import chain
 from typing import Literal
 
-from bevel_tui.diagnosis.finding import Pending, advise_rollback, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, advise_rollback, kubectl
 from bevel_tui.diagnosis.object_fields import list_mounted_objects
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.records.findings import Facts, Finding
@@ -64,14 +64,10 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
         remedy += ", and restart the pods that read it." if _find_readers(snapshot, change) else "."
     is_image_changed = any(path.endswith(".image") for path in change.fields)
     fields = [f"changed: {describe_field(change, path)}" for path in change.fields[:8]]
-    return make_finding(
+    return ClusterItem(snapshot.cluster, change.kind, change.namespace, change.name).report(
         "CHANGED",
-        snapshot,
-        change.kind,
-        change.name,
         f"{problem} ({clause}).",
         remedy,
-        where=change.namespace or None,
         command=build_repair_command(snapshot, change),
         facts=Facts(is_image_changed=is_image_changed, problem=f"{problem}.", change=clause),
         evidence=(*fields, f"{change.by or 'somebody'} {change.when}".strip()),

@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from functools import partial
 from itertools import chain
 
-from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl, make_finding
+from bevel_tui.diagnosis.finding import ClusterItem, bevel_tui_command, kubectl
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, name_nodes
 from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
 from bevel_tui.diagnosis.health.services import describe_stuck_pools
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_complaint
 from bevel_tui.diagnosis.messages.failed_connections import find_stage
@@ -64,7 +63,7 @@ _LOGGERS = {"endorsement": "[gateway]", "ordering": "[gateway] Submit", "chainco
 #: seconds after which a log line says nothing about the requests that fail now
 _PRESENT = 60.0
 _DNS_LOGS = kubectl("kube-system", "logs -l k8s-app=kube-dns --tail=20")
-_LONG_ID = re.compile(r" \w{1,20}=[0-9a-f]{32,}")
+_LONG_ID = LazyRegex(r" \w{1,20}=[0-9a-f]{32,}")
 #: by the stage at which a request to another organization has failed: the code, the cause, the remedy and its command
 _STAGES = {
     "name": ("POD-RESOLVE", "cannot look up the name of", "Check the cluster's DNS, and the servers to which it forwards:", _DNS_LOGS),
@@ -101,22 +100,19 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield _report_link(snapshot, network, health, broken)
         elif check is not None and _is_cut_from_gateway(snapshot, state, check.code):
             clause, evidence = f"Node {state.node} {UNREACHED_POD}.", [f"{check.target}: {check.summary}"]
-            yield _begin_pod_finding("NET-ANSWER", state)(clause, _DROPPED_PACKETS, evidence=evidence)
+            yield _locate_pod(state).report("NET-ANSWER", clause, _DROPPED_PACKETS, evidence=evidence)
 
 
-def _begin_pod_finding(code: str, state: NodeState) -> partial[Finding]:
-    """`make_finding` for the pod of a node. It still needs the cause and the remedy."""
-    return partial(make_finding, code, state.cluster, "Pod", state.pod, where=state.node.namespace)
+def _locate_pod(state: NodeState) -> ClusterItem:
+    return ClusterItem(state.cluster, "Pod", state.node.namespace, state.pod)
 
 
 def _report_at(
     state: NodeState, code: str, name: str, clause: str, remedy: str, command: str | None, evidence: Iterable[str]
 ) -> Finding:
     """A finding about a node, or about a whole network in the namespace of that node."""
-    cause, lines, where = f"{clause[0].upper()}{clause[1:]}.", list(evidence)[:_QUOTED], state.node.namespace
-    return make_finding(
-        code, state.cluster, "Ledger", name, cause, remedy, where=where, command=command, evidence=lines
-    )
+    ledger, cause = ClusterItem(state.cluster, "Ledger", state.node.namespace, name), clause[0].upper() + clause[1:]
+    return ledger.report(code, f"{cause}.", remedy, command=command, evidence=list(evidence)[:_QUOTED])
 
 
 def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[Finding]:
@@ -128,8 +124,8 @@ def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[Finding]:
     if evidence:
         programs, facts = state.silent_programs or [state.node.role], Facts(is_guess=not state.silent_programs)
         cause = f"The program ({join_names(programs)}) is running, but does not answer."
-        command = kubectl(state.node.namespace, f"delete pod {state.pod}")
-        yield _begin_pod_finding(HUNG, state)(cause, _RESTART, command=command, evidence=evidence, facts=facts)
+        command = _locate_pod(state).kubectl("delete")
+        yield _locate_pod(state).report(HUNG, cause, _RESTART, command=command, evidence=evidence, facts=facts)
 
 
 def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
@@ -140,7 +136,7 @@ def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
     if complaints:
         message = quote(extract_message(complaints[-1]))
         cause, remedy = f"{cause} It reports: {message}", find_remedy(message)
-    return _begin_pod_finding("POD-PROBE", state)(cause, remedy or _OVERLOAD, command=command, evidence=complaints)
+    return _locate_pod(state).report("POD-PROBE", cause, remedy or _OVERLOAD, command=command, evidence=complaints)
 
 
 def is_unreached_pod(finding: Finding) -> bool:
@@ -204,7 +200,7 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
         if stage in _STAGES:
             code, verb, remedy, command = _STAGES[stage]
             cause = f"Node {state.node} {verb} a peer of {answer.partner}."
-            yield _begin_pod_finding(code, state)(cause, remedy, command=command, evidence=[answer.detail])
+            yield _locate_pod(state).report(code, cause, remedy, command=command, evidence=[answer.detail])
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sources[state.cluster])
     remedy = _advise_on_partition(nodes, has_failed_connection="connection" in failures)

@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 from functools import partial
 
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, may_be_lost_behind_gateway, read_check_facts
 from bevel_tui.diagnosis.finding import (
+    ClusterItem,
     advise_rollback,
     bevel_tui_command,
     extend_cause,
     kubectl,
-    make_finding,
     replace_remedy,
 )
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint, is_failure
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
@@ -24,13 +24,7 @@ from bevel_tui.diagnosis.object_fields import find_service_pods, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import ANSWERS, has_newly_settled_pod, list_blamed_services
-from bevel_tui.diagnosis.rules.dependencies import (
-    DependencyNode,
-    is_address,
-    list_node_services,
-    locate_finding,
-    locate_node,
-)
+from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
@@ -90,10 +84,10 @@ _STOPPED = frozenset({"LEDGER-HEIGHT", "LEDGER-PEERS"})
 #: seconds without a block after which a chain that creates blocks constantly counts as stopped
 _STILL = 120.0
 #: Besu: consensus/common/bft/RoundTimer
-_LATE_ROUND = re.compile(r"Moved to round \d+ which will expire in \d{3,} seconds")
-_CONSENSUS = re.compile(r"round|view.?change|election|leader|primary|quorum|validator|\b0 peers", re.IGNORECASE)
+_LATE_ROUND = LazyRegex(r"Moved to round \d+ which will expire in \d{3,} seconds")
+_CONSENSUS = LazyRegex(r"(?i)round|view.?change|election|leader|primary|quorum|validator|\b0 peers")
 #: Besu: KeyPairUtil
-_NEW_KEY = re.compile(r"\bgenerated (?:a )?new .{0,30}\bkey\b", re.IGNORECASE)
+_NEW_KEY = LazyRegex(r"(?i)\bgenerated (?:a )?new .{0,30}\bkey\b")
 #: a gateway answers with 502 or 503 if no pod is ready
 _GATEWAY_TIMEOUT = 504
 _CHECK_BACKEND = (
@@ -113,7 +107,7 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
     ignored in clusters whose networks are not deployed yet.
     """
     waiting = _list_waiting_clusters(snapshot)
-    results_by_subject: dict[tuple[str, DependencyNode], list[CheckResult]] = {}
+    results_by_subject: dict[tuple[str, ClusterItem], list[CheckResult]] = {}
     for result in snapshot.checks:
         code = choose_finding_code(result)
         if code is not None and (result.cluster not in waiting or result.code in _LASTING):
@@ -135,7 +129,7 @@ def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
     return {endpoint.cluster for network in snapshot.networks for endpoint in network.endpoints} - in_use
 
 
-def _report_results(snapshot: Snapshot, code: str, subject: DependencyNode, results: list[CheckResult]) -> Finding:
+def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> Finding:
     first, names = results[0], tuple(dict.fromkeys(result.target for result in results))
     cause = _describe_failure(first, subject, len(names))
     more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
@@ -145,14 +139,10 @@ def _report_results(snapshot: Snapshot, code: str, subject: DependencyNode, resu
         cause = f"{cause} {sentence}"
     elif code == "LEDGER-PEERS":
         remedy += " To test the connections from inside the clusters, run bevel-tui check."
-    return make_finding(
+    return subject.report(
         code,
-        subject.cluster,
-        subject.kind,
-        subject.name,
         cause,
         remedy,
-        where=subject.namespace or None,
         command=first.command,
         evidence=(*first.evidence, *more, *last_lines),
         severity=None if any(result.status == "failed" for result in results) else "warning",
@@ -161,7 +151,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: DependencyNode, resu
     )
 
 
-def _describe_failure(result: CheckResult, subject: DependencyNode, name_count: int) -> str:
+def _describe_failure(result: CheckResult, subject: ClusterItem, name_count: int) -> str:
     label, summary = result.target, result.summary.rstrip(".")
     if name_count > 1 and subject.kind == "Domain":
         label = f"{name_count} names under {subject.name}"
@@ -232,7 +222,7 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
     return f"The node's log ends with: {'; '.join(lines[-3:])}", UNKNOWN if is_other_wait else check_remedy
 
 
-def _read_last_lines(snapshot: Snapshot, node: DependencyNode) -> tuple[str, ...]:
+def _read_last_lines(snapshot: Snapshot, node: ClusterItem) -> tuple[str, ...]:
     """The last lines in the logs of a ledger node, if it has reported no error."""
     for lines in _list_node_logs(snapshot, node):
         if lines and not any(map(is_complaint, lines)):
@@ -240,7 +230,7 @@ def _read_last_lines(snapshot: Snapshot, node: DependencyNode) -> tuple[str, ...
     return ()
 
 
-def _list_node_logs(snapshot: Snapshot, node: DependencyNode) -> Iterator[tuple[str, ...]]:
+def _list_node_logs(snapshot: Snapshot, node: ClusterItem) -> Iterator[tuple[str, ...]]:
     """Yield the collected lines of a ledger node. Its container is named after it; without such a name, all containers count."""
     for cluster, service in list_node_services(snapshot, node):
         for pod in find_service_pods(cluster, service):
@@ -297,9 +287,9 @@ def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
             yield finding
 
 
-def _list_blames(subject: DependencyNode) -> tuple[str, ...]:
+def _list_blames(subject: ClusterItem) -> tuple[str, ...]:
     """The object itself as the blamed one, so that `rollouts` can determine whether it is being replaced."""
-    return ("/".join(subject[1:]),) if subject.kind in {"Host", "Service"} else ()
+    return (subject.key,) if subject.kind in {"Host", "Service"} else ()
 
 
 def _restore_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] | None:
@@ -331,9 +321,9 @@ def choose_finding_code(result: CheckResult) -> str | None:
     return _LEDGER.get(code) or _CODES.get(result.id) or _CATEGORIES.get(result.category)
 
 
-def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> DependencyNode:
+def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> ClusterItem:
     """The object for a check's finding."""
-    place, (host, port) = partial(DependencyNode, result.cluster), split_target(result.target)
+    place, (host, port) = partial(ClusterItem, result.cluster), split_target(result.target)
     endpoints = snapshot.list_endpoints(result.cluster)
     if code == "SVC-PORT" and (gateway := next((e.gateway for e in endpoints if e.gateway), "")):
         return place("Service", *gateway.split("/", 1))
@@ -375,11 +365,15 @@ def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
             yield from _report_lags(judge_channels(nodes)[""])
 
 
+def _locate_reading(node: LedgerFigures) -> ClusterItem:
+    return ClusterItem(node.cluster, "Ledger", "", node.node)
+
+
 def _report_node(
     code: str, node: LedgerFigures, clause: str, remedy: str, evidence: Iterable[str], command: str | None = None
 ) -> Finding:
     cause = f"Node {node.node} of {node.organization} {clause}."
-    return make_finding(code, node.cluster, "Ledger", node.node, cause, remedy, command=command, evidence=evidence)
+    return _locate_reading(node).report(code, cause, remedy, command=command, evidence=evidence)
 
 
 def _report_missing_peers(nodes: list[LedgerFigures]) -> Iterator[Finding]:
@@ -412,7 +406,7 @@ def _report_halt(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[
         cause = f"No block has been created for {pause:.0f} s: the latest block is {highest.height}."
         remedy = "Check the validators: more than two thirds of them must be running and connected to each other."
         evidence = [f"{node.node}: height {node.height}" for node in nodes[:5]]
-        yield make_finding("LEDGER-HEIGHT", highest.cluster, "Ledger", highest.node, cause, remedy, evidence=evidence)
+        yield _locate_reading(highest).report("LEDGER-HEIGHT", cause, remedy, evidence=evidence)
 
 
 def _report_lags(chain: ChannelHealth) -> Iterator[Finding]:
