@@ -323,7 +323,8 @@ async def test_failed_installations_count_if_their_objects_exist() -> None:
         "validator-2",
         "validator-3",
     ]
-    assert east.incomplete.keys() == {"east/one-bes/validator-3", "east/one-bes/validator-4"}
+    is_reported_as_ignored = {name: "ignores" in notice for name, notice in east.incomplete.items()}
+    assert is_reported_as_ignored == {"east/one-bes/validator-3": False, "east/one-bes/validator-4": True}
 
 
 def test_a_size_that_all_validators_share_is_carried_over() -> None:

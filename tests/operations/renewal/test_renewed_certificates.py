@@ -66,9 +66,8 @@ def test_the_job_mounts_no_key_of_the_ca() -> None:
         Enrolment(0, "orderer1.org", "", "orderer1-msp", "signcerts", "keystore"),
         RenewedNode("orderer1", "o", 7050),
     ]
-    spec = build_renewal_job("org", tasks, "ca.org").build("renewal", "org", {}, "image", {})["spec"]["template"][
-        "spec"
-    ]
+    job = build_renewal_job("org", tasks, "ca.org").build("renewal", "org", {}, "image", {})
+    spec = job["spec"]["template"]["spec"]
     ca = next(volume["secret"] for volume in spec["volumes"] if volume["name"] == "ca")
     assert ca["items"] == [{"key": "tls.crt", "path": "tls.crt"}]
     assert spec["automountServiceAccountToken"] is False

@@ -9,6 +9,9 @@ from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, restricted_job
 
+#: the part of a Job's timeout that is for pulling its image
+PULL_SECONDS = 120
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ScriptJob:

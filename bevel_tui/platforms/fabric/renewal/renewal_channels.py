@@ -11,7 +11,7 @@ import base64
 from collections.abc import Iterable
 
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
-from bevel_tui.platforms.common.renewal.script_job import ScriptJob
+from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob
 from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
@@ -86,7 +86,7 @@ def build_ledger_job(network: Network, organization: Organization, change: Certi
             **({"LISTS": f"/revocations/{LISTS_KEY}"} if is_revocation else {}),
         },
         memory="256Mi",
-        seconds=120 + len(channel_names) * (PATIENCE + 30),
+        seconds=PULL_SECONDS + len(channel_names) * (PATIENCE + 30),
         volumes=volumes,
     )
 

@@ -19,7 +19,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     RevocationRequest,
     parse_certificate,
 )
-from bevel_tui.platforms.common.renewal.script_job import ScriptJob, mount_keys
+from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob, mount_keys
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.images import choose_ca_image
@@ -75,7 +75,7 @@ def build_renewal_job(namespace: str, tasks: Sequence[Enrolment | RenewedNode], 
         role="renewal",
         script=read_script(__file__, "renewal_job.sh"),
         arguments=[task.argument for task in tasks],
-        seconds=120 + sum(PATIENCE + 60 if isinstance(task, RenewedNode) else 35 for task in tasks),
+        seconds=PULL_SECONDS + sum(PATIENCE + 60 if isinstance(task, RenewedNode) else 35 for task in tasks),
         environment={
             "CA_HOST": ca_host,
             "CA_SERVICE": f"ca.{namespace}",
