@@ -11,7 +11,7 @@ from bevel_tui.records.findings import Facts, Finding
 
 #: problems that a check only finds after it has connected
 CONNECTED = frozenset({"NET-ANSWER", "TLS-SERVED"})
-_INTERRUPTED = frozenset({"closed", "refused", "unreachable"})
+_UNANSWERED = frozenset({"closed", "refused", "timeout", "unreachable"})
 _GATEWAY_ERRORS = frozenset({502, 503, 504})
 #: the status line of a response. Stored snapshots have the status only there
 _STATUS_LINE = LazyRegex(r"^HTTP (\d{3})\b")
@@ -27,21 +27,17 @@ def read_check_facts(result: CheckResult) -> Facts:
     )
 
 
-def _get_failure_kind(finding: Finding) -> str:
-    return finding.facts.check_code.partition("-")[2]
-
-
 def is_timed_out(finding: Finding) -> bool:
     """Whether the check of an address got no response."""
-    return finding.kind == "Host" and _get_failure_kind(finding) == "timeout"
+    return finding.kind == "Host" and finding.facts.check_code.partition("-")[2] == "timeout"
 
 
 def is_unreached_address(finding: Finding) -> bool:
     """Whether a check has failed without an answer from the gateway, so that its load balancer may be the cause."""
-    kind = _get_failure_kind(finding)
+    kind = finding.facts.check_code.partition("-")[2]
     # without HTTP, nothing shows who has left the request unanswered
     is_silent_backend = kind == "backend" and finding.facts.http_status is None
-    is_unanswered = finding.code in CONNECTED and (is_timed_out(finding) or kind in _INTERRUPTED or is_silent_backend)
+    is_unanswered = finding.code in CONNECTED and (kind in _UNANSWERED or is_silent_backend)
     return finding.kind == "Host" and (finding.code == "NET-CLOSED" or is_unanswered)
 
 

@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.knowledge.advice import Advice, is_unexplained, list_na
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.records.findings import Facts, Finding, Severity
 from bevel_tui.records.masking.redaction import has_hint_of_secret, mask_text
-from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -93,39 +93,6 @@ def locate(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> ClusterItem
 def locate_cluster(name: str) -> ClusterItem:
     """The item for a whole cluster."""
     return ClusterItem(name, "Cluster", "", name)
-
-
-def make_finding(
-    code: str,
-    snapshot: ClusterSnapshot | str,
-    kind: str,
-    about: Object | str,
-    cause: str,
-    remedy: str,
-    *,
-    command: str | None = None,
-    evidence: Iterable[object] = (),
-    blames: Iterable[str] = (),
-    where: str | None = None,
-    severity: Severity | None = None,
-    terminal: bool = False,
-    facts: Facts = _NO_FACTS,
-) -> Finding:
-    """`ClusterItem.report` for callers that have the parts of the item."""
-    cluster = snapshot if isinstance(snapshot, str) else snapshot.cluster
-    if not isinstance(about, str):
-        where, about = KubeObject(about).namespace, KubeObject(about).name
-    return ClusterItem(cluster, kind, where or "", about).report(
-        code,
-        cause,
-        remedy,
-        command=command,
-        evidence=evidence,
-        blames=blames,
-        severity=severity,
-        terminal=terminal,
-        facts=facts,
-    )
 
 
 def get_advice(finding: Finding) -> Advice:

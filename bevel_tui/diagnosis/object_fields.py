@@ -175,12 +175,14 @@ _COMBINED = "(combined from similar events): "
 
 
 @cache_in_snapshot
-def _index_events(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, str], list[KubeEvent]]:
-    index: dict[tuple[str, str | None, str], list[KubeEvent]] = {}
+def _index_events(snapshot: ClusterSnapshot, kind: str) -> dict[tuple[str | None, str], list[KubeEvent]]:
+    """One kind at a time, because most events are about pods, and a healthy network needs none of these."""
+    index: dict[tuple[str | None, str], list[KubeEvent]] = {}
     for event in snapshot.of("Event"):
-        subject, message = event.subject, event.message
-        plain = KubeEvent({**event, "message": message.removeprefix(_COMBINED)}) if _COMBINED in message else event
-        index.setdefault((subject.kind, subject.namespace or None, subject.name), []).append(plain)
+        if event.value("involvedObject", "kind") == kind:
+            subject, message = event.subject, event.message
+            plain = KubeEvent({**event, "message": message.removeprefix(_COMBINED)}) if _COMBINED in message else event
+            index.setdefault((subject.namespace or None, subject.name), []).append(plain)
     return index
 
 
@@ -188,7 +190,7 @@ def events_about(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> tuple
     """Kubernetes events about an object, oldest first, without those about a deleted object of the same name."""
     events: list[KubeEvent] = []
     for namespace in dict.fromkeys((obj.namespace, None)):
-        events += _index_events(snapshot).get((kind, namespace, obj.name), ())
+        events += _index_events(snapshot, kind).get((namespace, obj.name), ())
     own_events = [event for event in events if not obj.uid or event.subject.uid in {"", obj.uid}]
     return tuple(sorted(own_events, key=lambda event: event.last_seen_at or 0.0))
 
@@ -281,11 +283,17 @@ def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str,
         if parent is None:
             return owner.kind, owner.name
         current, kind = parent, owner.kind
-    prefix, _, ordinal = current.name.rpartition("-")
-    for stateful_set in snapshot.of("StatefulSet") if kind == "PersistentVolumeClaim" and ordinal.isdigit() else ():
-        if any(prefix == f"{template.name}-{stateful_set.name}" for template in stateful_set.claim_templates):
+    for stateful_set in snapshot.of("StatefulSet") if kind == "PersistentVolumeClaim" else ():
+        if _is_claim_of(stateful_set, current.name):
             return "StatefulSet", stateful_set.name
     return kind, current.name
+
+
+def _is_claim_of(stateful_set: Workload, claim: str) -> bool:
+    prefix, _, ordinal = claim.rpartition("-")
+    return ordinal.isdigit() and any(
+        prefix == f"{one.name}-{stateful_set.name}" for one in stateful_set.claim_templates
+    )
 
 
 def read_scope_settings(workload: KubeObject | None) -> Mapping[str, str]:

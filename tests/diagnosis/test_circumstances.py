@@ -1,5 +1,7 @@
 """A finding includes the facts from earlier events, from the pod's workload and from its node."""
 
+import re
+
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
@@ -31,14 +33,14 @@ def build_removal(reason, pod_name="node-0", *, count=1, seconds_ago=300):
 )
 def test_repeated_evictions_explain_an_unready_pod(removal, is_quoted, is_cause):
     description = describe_cluster(build_unready_pod(removal))
-    assert ("odd policy" in description, "Exclude the pods" in description) == (is_quoted, is_cause)
+    assert ("odd policy" in description, "karpenter.sh/do-not-disrupt" in description) == (is_quoted, is_cause)
 
 
 def test_evictions_of_its_pods_explain_a_failed_job():
     failed = {"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"}
     job = {"metadata": build.meta("import"), "spec": {}, "status": {"conditions": [failed]}}
     events = [build_removal("Evicted", f"import-{suffix}") for suffix in ("4mz7d", "c8w2n")]
-    assert "2 earlier pods were removed" in describe_cluster(build.merge({"Job": [job], "Event": events}))
+    assert re.search(r"\b2\b.*Evicted", describe_cluster(build.merge({"Job": [job], "Event": events})))
 
 
 def test_preempted_pod_needs_a_higher_priority():
@@ -65,7 +67,7 @@ def test_paused_rollout_keeps_a_correction_from_its_pod(updated_replicas):
     objects = build.merge(build.program_with_replica_set("node", "org", "node:1", fails=True))
     objects["Deployment"][0]["spec"]["paused"] = True
     objects["Deployment"][0]["status"]["updatedReplicas"] = updated_replicas
-    assert ("resume the rollout" in describe_cluster(objects)) == (not updated_replicas)
+    assert ("kubectl rollout resume" in describe_cluster(objects)) == (not updated_replicas)
 
 
 @pytest.mark.parametrize(
@@ -74,7 +76,7 @@ def test_paused_rollout_keeps_a_correction_from_its_pod(updated_replicas):
 def test_node_without_memory_explains_a_killed_container(exit_code, node_name, is_cause):
     event = build.event("SystemOOM", "victim process: java", f"Node/{node_name}", count=1, space=None)
     crash = build.with_other_objects(build.crashing_with_code(exit_code, "Starting"), {"Event": [event]}, {})
-    assert ("for lack of memory" in describe_cluster(**crash)) == is_cause
+    assert ("SystemOOM" in describe_cluster(**crash)) == is_cause
 
 
 @pytest.mark.parametrize(("reason", "is_quoted"), [("FreeDiskSpaceFailed", True), ("DNSConfigForming", False)])
@@ -126,7 +128,8 @@ def test_unscheduled_pod_names_the_label_that_nodes_lack():
     objects["Pod"][0]["spec"]["nodeSelector"] = {"pool": "ledger", "os": "linux"}
     node = build.node()
     node["metadata"]["labels"] = {"os": "linux"}
-    assert "(no node has the label pool=ledger)" in describe_cluster(build.merge(objects, {"Node": [node]}))
+    description = describe_cluster(build.merge(objects, {"Node": [node]}))
+    assert "pool=ledger" in description and "os=linux" not in description
 
 
 def test_error_of_the_scheduler_is_reported():

@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
+from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY, has_advice
 from bevel_tui.diagnosis.logs.log_lines import select_complaints
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
@@ -37,7 +37,7 @@ def test_paraphrase_quotes_words_that_it_does_not_explain(subject, message, fact
 
 def test_complete_paraphrase_has_no_quotation():
     explanation = explain("schedule", "3 Insufficient cpu", Pod(builders.pod()))
-    assert explanation.cause == "no node has enough free CPU"
+    assert explanation.code == "POD-SCHED-CPU" and "Insufficient" not in explanation.cause
 
 
 @pytest.mark.parametrize(
@@ -107,11 +107,11 @@ async def test_unready_certificate_explains_a_failed_handshake():
     "instruction", ["Pass --chain-id to select one", "Call client.open() before the first request"]
 )
 def test_instruction_of_a_program_is_passed_on(instruction):
-    assert find_remedy(f"Stopped in state 3.{instruction}") == f"The message says what to do: {instruction}."
+    assert find_remedy(f"Stopped in state 3.{instruction}") == f"{INSTRUCTION} {instruction}."
 
 
 @pytest.mark.parametrize(
     "message", ["Stopped. Call generate_keys() to create the keys", "Stopped. Call stack follows below"]
 )
 def test_new_keys_and_mere_reports_are_no_instructions(message):
-    assert "says what to do" not in find_remedy(message)
+    assert not has_advice(find_remedy(message), INSTRUCTION)

@@ -106,18 +106,18 @@ def test_missing_definition_names_its_software_or_the_served_versions() -> None:
         "metadata": meta("mappings.getambassador.io", None),
         "spec": {"group": "getambassador.io", "names": {"kind": "Mapping"}, "versions": [{"name": "v2", "served": True}]},
     }  # fmt: skip
-    assert "serves v2, but v3alpha1 is needed" in derive(message, CustomResourceDefinition=(definition,)).remedy
+    assert re.search(r"\bv2\b.*v3alpha1", derive(message, CustomResourceDefinition=(definition,)).remedy)
 
 
 def test_failed_request_does_not_show_that_an_object_is_missing() -> None:
     request = "Get https://10.96.0.1:443/api/v1/namespaces/org/services/web: dial tcp 10.96.0.1:443: connect: no route to host"
-    assert "Create Service org/web" in derive("Container node fails: no service with name org/web found").remedy
+    assert derive("no service with name org/web found").command.endswith("-n org get service")
     assert "API server" in derive(f"Container node fails: no service with name org/web found: {request}").remedy
 
 
 def test_settings_of_a_network_follow_from_its_preset() -> None:
     message = "unknown flag: --publish-service"
-    assert "setting is in StatefulSet node" in derive(message).remedy
+    assert derive(message).command.endswith("get statefulset node -o yaml")
     of_network = derive(message, network="net")
     assert "Remove option --publish-service" in of_network.remedy and "preset" in of_network.remedy
     assert "bevel-tui plan net --diff" in (of_network.command or "")

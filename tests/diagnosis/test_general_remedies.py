@@ -6,6 +6,7 @@ import re
 
 import pytest
 
+from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, has_advice
 from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import find_main_error
@@ -48,7 +49,7 @@ def test_advice_follows_the_words_or_the_kind_of_error(message: str, said: str) 
     ],
 )
 def test_advice_never_repeats_what_could_lose_data(message: str) -> None:
-    assert "what to do" not in find_remedy(message)
+    assert not has_advice(find_remedy(message), INSTRUCTION)
 
 
 @pytest.mark.parametrize(

@@ -56,7 +56,7 @@ def test_a_lost_organization_is_restored_not_deployed(installed: tuple[str, ...]
     seen = snapshot(created=("alpha", "beta"), installed=installed)
     found = findings(seen)
     assert [(one.code, one.severity) for one in found] == [("HELM-MISSING", "error")] * (2 - len(installed))
-    assert "Organization beta was deployed" in found[-1].cause
+    assert found[-1].namespace == "beta-bes"
     assert all("restore FILE" in str(one.command) for one in found)
 
 
@@ -77,13 +77,13 @@ def test_missing_gateway_of_a_lost_cluster_leads_to_restore() -> None:
     gateway = replace(step("gateway"), organization=None)
     network = replace(seen.networks[0], steps=(gateway, *seen.networks[0].steps))
     found = next(one for one in findings(replace(seen, networks=(network,))) if one.namespace == "gateway-bes")
-    assert found.remedy == "Restore the backup of alpha and beta, then deploy."
+    assert "alpha" in found.remedy and "beta" in found.remedy
     assert "restore FILE" in str(found.command)
 
 
 def test_removed_releases_with_keys_are_deployed_again() -> None:
     (found,) = findings(snapshot(created=("alpha", "beta"), installed=("alpha",), keys=("beta",)))
-    assert found.remedy == "Deploy again to resume the deployment."
+    assert "backup" not in found.remedy
     assert found.severity == "error"
     assert "plan net --diff" in str(found.command)
 

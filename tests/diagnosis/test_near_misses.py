@@ -7,6 +7,7 @@ import copy
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.finding import lacks_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, find_meaning
 from bevel_tui.diagnosis.rules.stalled_containers import find_overdue_containers
 from bevel_tui.records.findings import Finding
@@ -120,7 +121,7 @@ def test_unknown_image_errors_are_quoted() -> None:
     inspection.objects["Pod"][0]["status"]["containerStatuses"][0]["state"]["waiting"]["message"] = "odd layer"
     for fault in (pull, inspection):
         (root,) = find_roots(fault)
-        assert "odd layer" in root.cause and "knows no remedy" in root.remedy and not root.terminal
+        assert "odd layer" in root.cause and lacks_remedy(root) and not root.terminal
 
 
 def test_the_remedy_for_a_default_certificate_includes_passthrough() -> None:

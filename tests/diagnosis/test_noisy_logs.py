@@ -1,8 +1,11 @@
 """Healthy programs log warnings too. These must not displace the cause of a problem."""
 
+import re
+
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmless_events
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_TLS, failed_check, halted
@@ -32,7 +35,7 @@ def test_single_warning_of_a_gateway_is_no_cause(check, lines, is_quoted):
 def test_log_of_a_halted_node_precedes_the_gateways():
     logs = {GATEWAY_LOG: ("ERROR odd route",), NODE_LOG: ("WARN odd genesis",)}
     description = describe_cluster(build.behind_gateway(), logs=logs, checks=(halted(7),))
-    assert "odd genesis. Pod haproxy-ingress-6d4b-1 also reports: ERROR odd route" in description
+    assert re.search("odd genesis.*haproxy-ingress-6d4b-1.*odd route", description)
 
 
 @pytest.mark.parametrize(("line", "is_quoted"), [("ERROR odd column", True), ("WARN odd column", False)])
@@ -57,7 +60,7 @@ def test_repeated_warning_precedes_a_more_frequent_notice():
 def test_configuration_errors_of_emissary_count_despite_their_level():
     line = "2025-12-31 23:58:00 diagd 3.9.1 [P37TAEW] INFO: error node.org.1 TLSContext node has an odd secret"
     description = describe_cluster(build.behind_gateway(), logs={GATEWAY_LOG: (line,)}, checks=(NO_TLS,))
-    assert "reports: error node.org.1 TLSContext node has an odd secret" in description
+    assert line.partition("INFO: ")[2] in description and "diagd" not in description
 
 
 def test_traceback_of_a_running_program_gives_its_exception():
@@ -167,7 +170,7 @@ def test_backend_that_has_returned_is_no_cause(last_lines, check, is_quoted):
 def test_single_warnings_are_all_quoted_without_their_advice():
     lines = ("WARN odd start", "WARN the external endpoint is odd", "WARN Please use explicit addresses")
     description = describe_cluster(build.behind_gateway(), logs={NODE_LOG: lines}, checks=(halted(7),))
-    assert all(line in description for line in lines) and "knows no remedy" in description
+    assert all(line in description for line in lines) and NO_REMEDY in description
 
 
 def test_single_error_of_a_controller_leaves_the_services_reason():
@@ -182,8 +185,8 @@ def test_error_that_a_healthy_node_logs_too_is_no_cause():
     assert "odd bootstrap" not in describe_cluster(objects, logs=logs, checks=(NO_TLS,))
 
 
-@pytest.mark.parametrize("peers", [2, 0])
-def test_routine_lines_of_besu_are_no_complaints(peers):
+@pytest.mark.parametrize(("peers", "count"), [(2, 0), (0, 1)])
+def test_a_healthy_besu_node_has_no_complaints(peers, count):
     lines = (
         "03:29:00 WARN  Besu | Forcing --bonsai-limit-trie-logs-enabled=false, since it cannot be enabled with FULL",
         "03:29:00 WARN  Besu | Forcing price bump for transaction replacement to 0, since min-gas-price is set to 0",
@@ -192,7 +195,7 @@ def test_routine_lines_of_besu_are_no_complaints(peers):
         "03:29:01 WARN  MainnetProtocolSpecs | Skipping system contract request processors for PoA consensus",
         f"03:29:13 INFO  FullSync | Unable to find sync target. Currently checking {peers} peers for usefulness",
     )
-    assert not select_complaints(lines * 2)
+    assert len(select_complaints(lines * 2)) == count
     assert not select_harmless_events(lines * 2)
 
 

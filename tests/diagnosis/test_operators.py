@@ -12,7 +12,7 @@ from tests.diagnosis.reported.checks import NO_RECORD, NO_ROUTE
 from tests.diagnosis.reported.collection import collect
 from tests.diagnosis.reported.fault import Recorded
 from tests.diagnosis.test_near_misses import find_roots
-from tests.diagnosis.test_similar_causes import describe_cluster
+from tests.diagnosis.test_similar_causes import describe_cluster, find_first_code
 
 STORE = {"secretStoreRef": {"kind": "ClusterSecretStore", "name": "vault"}}
 
@@ -44,9 +44,9 @@ def collect_cluster(objects):
     ],
 )
 def test_definition_of_a_missing_secret_explains_it(kind, name, spec, is_cause):
-    description = describe_cluster(build_missing("Secret", build_failed(kind, name, spec, "odd path")))
-    assert ("odd path" in description) == is_cause
-    assert ("Secret keys does not exist" in description) != is_cause
+    objects = build_missing("Secret", build_failed(kind, name, spec, "odd path"))
+    assert ("odd path" in describe_cluster(objects)) == is_cause
+    assert (find_first_code(objects) == "CONDITION") == is_cause
 
 
 def test_event_of_a_store_explains_its_external_secret():

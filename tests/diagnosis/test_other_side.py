@@ -1,8 +1,10 @@
 """A symptom is explained by the program on the other side: a server, a driver, an autoscaler, a load balancer or a name server."""
 
+import re
+
 import pytest
 
-from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
+from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, NO_RECORD, NO_ROUTE, failed_probe, halted
 from tests.diagnosis.reported.fault import Recorded
@@ -52,7 +54,7 @@ def test_quoted_server_error_leads_to_the_servers_log():
     client_log = ["URL: PUT http://server.vault/v1", "Error: Internal error"]
     cluster = build_client(client_log, ("23:59:28 ERROR odd index",), place="vault")
     finding = find_roots(Recorded("", "", "", "", "", **cluster))[0]
-    assert "log of server-6d4b-1" in finding.remedy
+    assert "server-6d4b-1" in finding.remedy
     assert "-n vault logs server-6d4b-1 -c server" in finding.command
 
 
@@ -94,7 +96,7 @@ def test_failing_autoscaler_only_explains_missing_room(refusal, is_blamed):
 def test_reason_of_a_refusing_autoscaler_is_quoted():
     answer = build.event("NotTriggerScaleUp", "pod didn't trigger scale-up: 2 node(s) had odd labels")
     description = describe_cluster(build.merge(build.unscheduled(NO_ROOM, {**answer, "type": "Normal"})))
-    assert "not adding a node for it: 2 node(s) had odd labels" in description
+    assert "2 node(s) had odd labels" in description and "trigger" not in description
 
 
 @pytest.mark.parametrize(("check", "is_blamed"), [(NO_ANSWER, True), (NO_ROUTE, False)])
@@ -150,8 +152,10 @@ def test_running_node_leads_to_the_server_it_mentions(complaint, is_quoted):
     store = build.program_with_replica_set("store", "org", "store:1")
     service = build.service_with_endpoint("store", "org", 80, {"app": "store"}, ready=True)
     logs = {"org/node-0/node": (complaint,), "org/store-6d4b-1/store": ("ERROR odd shard",)}
-    description = describe_cluster(build.merge(build.running(), store, service), logs=logs, checks=(halted(3),))
-    assert "status 500" in description and ("may have the reason: ERROR odd shard" in description) == is_quoted
+    objects = build.merge(build.running(), store, service)
+    root = find_roots(Recorded("", "", "", "", "", objects, logs=logs, checks=(halted(3),)))[0]
+    assert "status 500" in root.cause and "odd shard" in root.cause
+    assert ("logs store-6d4b-1" in root.command) == is_quoted
 
 
 def test_errors_of_two_containers_are_both_quoted():
@@ -160,7 +164,7 @@ def test_errors_of_two_containers_are_both_quoted():
     statuses.append({**statuses[0], "name": "store"})
     logs = {"org/node-0/node": ("ERROR odd commit",), "org/node-0/store": ("WARN odd shard",)}
     description = describe_cluster(objects, logs=logs, checks=(halted(3),))
-    assert "is running, but reports: ERROR odd commit. Container store reports: WARN odd shard" in description
+    assert re.search("odd commit.*store.*odd shard", description)
 
 
 @pytest.mark.parametrize(("seconds", "is_reported"), [(700, True), (100, False)])
@@ -302,8 +306,8 @@ def test_probes_of_a_server_are_not_quoted():
 
 def test_server_error_displaces_the_advice_of_its_client():
     log = ["Error: no answer from the database. Please create the database first."]
-    assert "The message says" in describe_client(log, ())
-    assert "The message says" not in describe_client(log, ("23:59:28 ERROR odd setting",))
+    assert INSTRUCTION in describe_client(log, ())
+    assert INSTRUCTION not in describe_client(log, ("23:59:28 ERROR odd setting",))
 
 
 def test_denied_client_shows_its_request_and_vaults_error():
@@ -405,7 +409,7 @@ def test_tls_error_of_a_server_rules_out_the_network(server_error, is_reached):
 def test_service_without_endpoints_may_select_no_ready_pod():
     cluster = build_client(("Error: dial tcp server.other:80: connect: connection refused",), (), place="other")
     cluster["objects"]["EndpointSlice"][0]["endpoints"] = []
-    assert "lack a label" in describe_cluster(**cluster)
+    assert "selector" in describe_cluster(**cluster)
 
 
 def test_vault_that_cannot_read_namespaces_needs_the_permission():

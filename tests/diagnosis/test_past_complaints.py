@@ -34,7 +34,15 @@ def list_quotations(snapshot: Snapshot) -> str:
 
 
 def test_errors_of_a_start_are_no_cause():
-    assert "POD-LOG" not in {finding.code for finding in diagnose(read("besu-removed-peers")).findings}
+    quotations = list_quotations(read("besu-removed-peers"))
+    assert "0 peers" in quotations
+    assert "appender" not in quotations
+
+
+def test_peers_of_a_node_disprove_its_search_for_them():
+    snapshot = read("besu-removed-peers")
+    ledgers = tuple(replace(figures, peers=1) for figures in snapshot.ledgers)
+    assert "usefulness" not in list_quotations(replace(snapshot, ledgers=ledgers))
 
 
 def test_new_error_does_not_revive_those_of_the_start():

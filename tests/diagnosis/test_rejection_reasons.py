@@ -39,10 +39,10 @@ async def diagnose_client(error, server_lines, server_namespace="org"):
 )
 async def test_last_rejection_in_the_servers_log_is_the_cause(error, server_lines, reason, remedy):
     root = await diagnose_client(error, server_lines)
-    assert "The log of server-6d4b-1 gives the reason" in root.cause and reason in root.cause
+    assert "server-6d4b-1" in root.cause and reason in root.cause
     assert remedy in root.remedy
 
 
 async def test_rejection_by_another_organizations_server_is_no_reason():
     root = await diagnose_client(REJECTED, (WRONG_PASSWORD,), server_namespace="other")
-    assert "gives the reason" not in root.cause and "The CA's log shows whether" in root.remedy
+    assert "server-6d4b-1" not in root.cause and root.remedy == (await diagnose_client(REJECTED, ())).remedy

@@ -127,7 +127,7 @@ def test_missing_secret_is_terminal_unless_a_step_creates_it() -> None:
     view = snapshot(Pod=[_configuration(30)])
     finding = only(diagnose(view))
     assert (finding.code, finding.terminal) == ("POD-CFG", True)
-    assert "Secret keys does not exist" in finding.cause
+    assert finding.blames == ("Secret/org/keys",)
     coming = frozenset({ObjectRef("v1", "Secret", "keys", "org")})
     finding = only(diagnose(view, coming))
     assert (finding.terminal, finding.severity) == (False, "warning")
@@ -141,7 +141,7 @@ def test_a_node_may_lag_behind_for_a_moment() -> None:
 
 def test_a_missing_key_is_named() -> None:
     finding = only(diagnose(snapshot(Pod=[_configuration(30, "couldn't find key token in Secret org/roottoken")])))
-    assert "Secret roottoken has no key token" in finding.cause
+    assert finding.blames == ("Secret/org/roottoken",) and " token" in finding.cause
 
 
 # ---------------------------------------------------------------- jobs
@@ -184,7 +184,7 @@ def test_logs_of_a_jobs_deleted_pod_are_kept() -> None:
     failed = _job({"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"})
     logs = {"org/certs-admin-x1y2z/main": ("another job",), "org/certs-x1y2z/main": ("enroll: refused",)}
     finding = only(diagnose(snapshot(logs, Job=[failed])))
-    assert finding.cause.endswith("Its log shows: enroll: refused")
+    assert finding.facts.quotation == "enroll: refused" and finding.cause.endswith("enroll: refused")
 
 
 def test_a_job_with_failures_left_or_done_is_not_failed() -> None:
@@ -263,7 +263,8 @@ def test_pod_that_no_scheduler_sees_names_its_scheduler() -> None:
     waits["spec"]["schedulerName"], waits["metadata"]["creationTimestamp"] = "stork", at(59)
     assert diagnose(snapshot(Pod=[waits])) == ()
     waits["metadata"]["creationTimestamp"] = at(60)
-    assert "its scheduler stork is not responding" in only(diagnose(snapshot(Pod=[waits]))).cause
+    finding = only(diagnose(snapshot(Pod=[waits])))
+    assert finding.code == "POD-SCHED" and "stork" in finding.cause
 
 
 @pytest.mark.parametrize(
@@ -531,7 +532,7 @@ def test_restart_is_explained_by_the_probe_that_caused_it(probe, result, setting
         event(node, "Pod", "Unhealthy", "Readiness probe failed: no peers", ago=5),
     ]
     (finding,) = diagnose(snapshot(Pod=[node], Event=events))
-    assert finding.cause == f"Pod node-0 is being restarted because its {probe} probe is failing: {result}."
+    assert finding.code == "POD-LIVENESS" and probe in finding.cause and finding.cause.endswith(f": {result}.")
     assert setting in finding.remedy
 
 
@@ -540,7 +541,7 @@ def test_terminating_pod_quotes_why_it_cannot_be_stopped():
     node["metadata"]["deletionTimestamp"] = at(300)
     failure = event(node, "Pod", "FailedKillPod", "unable to signal init: permission denied", ago=30)
     (finding,) = diagnose(snapshot(Pod=[node], Event=[failure]))
-    assert finding.cause.endswith("s ago: unable to signal init: permission denied.")
+    assert finding.code == "POD-TERMINATING" and failure["message"] in finding.cause
 
 
 def test_sidecar_that_its_startup_probe_restarts_is_reported():

@@ -5,7 +5,7 @@ import pytest
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import CONNECTION_REFUSED, NO_RECORD, NO_ROUTE
 from tests.diagnosis.test_other_side import NO_ANSWER
-from tests.diagnosis.test_similar_causes import describe_cluster
+from tests.diagnosis.test_similar_causes import describe_cluster, find_first_code
 
 PROBE_PATH = "service.beta.kubernetes.io/azure-load-balancer-health-probe-request-path"
 
@@ -26,7 +26,7 @@ def build_metallb(*advertisement_kinds):
     ],
 )
 def test_metallb_without_an_advertisement_explains_a_timeout(kinds, checks, is_cause):
-    assert ("is not announced" in describe_cluster(build_metallb(*kinds), checks=checks)) == is_cause
+    assert (find_first_code(build_metallb(*kinds), checks=checks) == "SVC-NOTRAFFIC") == is_cause
 
 
 @pytest.mark.parametrize(
@@ -84,7 +84,7 @@ def test_ingress_without_an_address_explains_a_missing_record(has_external_dns):
 @pytest.mark.parametrize(("secret_namespace", "is_missing"), [("org", True), ("certificates", False)])
 def test_host_may_use_a_secret_of_another_namespace(secret_namespace, is_missing):
     host = {"metadata": build.meta("node"), "spec": {"tlsSecret": {"name": "wildcard", "namespace": secret_namespace}}}
-    assert ("does not exist" in describe_cluster(build.merge({"Host": [host]}))) == is_missing
+    assert (find_first_code(build.merge({"Host": [host]})) == "TLS-MISSING") == is_missing
 
 
 @pytest.mark.parametrize(
@@ -99,7 +99,7 @@ def test_host_may_use_a_secret_of_another_namespace(secret_namespace, is_missing
 def test_unresolved_service_points_to_the_cluster_domain(spec, age, is_domain):
     given = build.crashing("panic: dial tcp: lookup db.org.svc.cluster.local on 10.96.0.10:53: no such host")
     given["objects"]["Service"] = [{"metadata": build.meta("db", made=age), "spec": spec}]
-    assert ("cluster domain cluster.local" in describe_cluster(**given)) == is_domain
+    assert ("/etc/resolv.conf" in describe_cluster(**given)) == is_domain
 
 
 @pytest.mark.parametrize(("address", "is_other_port"), [("0.0.0.0:9443", True), ("0.0.0.0:7049", False)])
@@ -108,7 +108,7 @@ def test_refused_probe_lists_the_ports_in_the_log(address, is_other_port):
     refusal = build.event("Unhealthy", "Readiness probe failed: dial tcp 10.0.0.5:7049: connect: connection refused")
     logs = {"org/node-0/node": (f"[INFO] Listening on https://{address}",)}
     description = describe_cluster(build.merge({"Pod": [pod], "Event": [refusal]}), logs=logs)
-    assert (f"listens on {address}, not on port 7049" in description) == is_other_port
+    assert (address in description and "0.0.0.0:7049" in description) == is_other_port
 
 
 @pytest.mark.parametrize(
@@ -138,7 +138,7 @@ def test_namespaces_of_an_idle_ingress_controller_are_named():
     objects = build.behind_gateway()
     objects["Ingress"][0]["status"] = {}
     objects["Deployment"][0]["spec"]["template"]["spec"]["containers"][0]["args"] = ["--watch-namespace=shop"]
-    assert "It runs with --watch-namespace=shop" in describe_cluster(objects, checks=(NO_ROUTE,))
+    assert "--watch-namespace=shop" in describe_cluster(objects, checks=(NO_ROUTE,))
 
 
 def test_failed_announcement_counts_although_a_node_is_assigned():

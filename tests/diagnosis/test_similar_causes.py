@@ -28,6 +28,11 @@ def describe_snapshot(snapshot: Snapshot) -> str:
     return describe(diagnose(snapshot).roots[0])
 
 
+def find_first_code(objects: Objects, **more: Any) -> str | None:
+    """The code of the first root cause in a collected snapshot."""
+    return next((root.code for root in find_roots(Recorded("", "", "", "", "", objects, **more))), None)
+
+
 def describe_cluster(objects: Objects, **more: Any) -> str:
     """The first root cause in a collected snapshot, with its remedy. Empty if there is none."""
     return "".join(map(describe, find_roots(Recorded("", "", "", "", "", objects, **more))[:1]))
@@ -212,7 +217,7 @@ def test_an_existing_pull_secret_is_to_be_renewed() -> None:
 def test_a_missing_class_only_explains_a_failed_check() -> None:
     objects = build.behind_gateway()
     del objects["Ingress"][0]["spec"]["ingressClassName"], objects["Ingress"][0]["status"]
-    assert "has no class" in describe_cluster(objects, checks=(NO_ROUTE,))
+    assert find_first_code(objects, checks=(NO_ROUTE,)) == "ING-IGNORED"
     assert describe_cluster(objects) == ""
 
 
@@ -220,7 +225,7 @@ def test_a_missing_class_only_explains_a_failed_check() -> None:
 def test_a_stopped_controller_manager_explains_missing_pods(fails: bool) -> None:
     manager = build.program("manager", "kube-system", "manager:1", fails=fails, component="kube-controller-manager")
     objects = build.merge({"Pod": manager["Pod"], "StatefulSet": [build.SET_WITHOUT_PODS]})
-    assert describe_cluster(objects).partition(" repeatedly")[0] == ("Container manager fails" if fails else "")
+    assert find_first_code(objects) == ("POD-CRASH" if fails else None)
 
 
 @pytest.mark.parametrize("reason", ["BuildFailed", "Progressing", "DependencyNotReady"])
@@ -365,7 +370,7 @@ def test_node_under_pressure_explains_a_pod_bound_to_it():
         "0/2 nodes are available: 1 node(s) had untolerated taint(s), 1 node(s) had volume node affinity conflict."
     )
     node = build.node({"key": "node.kubernetes.io/disk-pressure", "effect": "NoSchedule"}, DiskPressure="True")
-    assert "low on disk space" in describe_cluster(build.merge(build.unscheduled(refusal), {"Node": [node]}))
+    assert find_first_code(build.merge(build.unscheduled(refusal), {"Node": [node]})) == "NODE-PRESSURE"
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from tests.diagnosis.reported.checks import (
     failed_probe,
 )
 from tests.diagnosis.test_other_side import NO_ANSWER
-from tests.diagnosis.test_similar_causes import describe_cluster
+from tests.diagnosis.test_similar_causes import describe_cluster, find_first_code
 
 NO_BACKEND = failed_probe("protocol", "backend", "the component is not responding (HTTP 503)")
 GATEWAY_LOG = "org/haproxy-ingress-6d4b-1/haproxy-ingress"
@@ -60,14 +60,14 @@ def test_ingress_without_an_address_may_still_be_served(check, event_reason, is_
     objects = build.behind_gateway()
     objects["Ingress"][0]["status"] = {}
     objects["Event"] = [build.normal_event(event_reason, "done", "Ingress/node")] if event_reason else []
-    assert ("No controller is serving" in describe_cluster(objects, checks=(check,))) == is_ignored
+    assert (find_first_code(objects, checks=(check,)) == "ING-IGNORED") == is_ignored
 
 
 def test_mapping_to_a_missing_service_explains_its_host():
     mapping = {"metadata": build.meta("node"), "spec": {"hostname": "node.east.example.test", "service": "typo:80"}}
     objects = build.merge(build.behind_gateway(), {"Mapping": [mapping]})
     logs = {GATEWAY_LOG: ("ERROR odd upstream",)}
-    assert "points to Service typo" in describe_cluster(objects, logs=logs, checks=(NO_BACKEND,))
+    assert find_first_code(objects, logs=logs, checks=(NO_BACKEND,)) == "GW-BACKEND"
 
 
 @pytest.mark.parametrize(
@@ -131,7 +131,7 @@ def test_timeout_beside_a_working_host_is_behind_the_gateway(port, is_behind_gat
     timeout = failed_check("tls-handshake", "tls-timeout", "no response within 5 s", "node.east.example.test:443")
     passed = timeout.model_copy(update={"status": "ok", "target": f"other.east.example.test:{port}"})
     description = describe_cluster(build.behind_gateway(), checks=(timeout, passed))
-    assert ("between the gateway and the pod" in description) == is_behind_gateway
+    assert ("kubectl port-forward" in description) == is_behind_gateway
 
 
 @pytest.mark.parametrize(("reason", "is_cause"), [("ConntrackFull", True), ("ImageGCFailed", False)])

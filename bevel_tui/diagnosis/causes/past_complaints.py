@@ -6,12 +6,13 @@ link. Any other line may be about any link of its pod, so each proof for this po
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from math import inf
 
 from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import OLDEST, find_age
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
@@ -25,6 +26,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 _CHECKS = {"CERT-ADDRESS": "tls-handshake", "POD-RESOLVE": "dns-resolves", "LEDGER-GENESIS": "ledger-agrees"}
 #: seconds after which a line is older than the checks, which do not record their time, and than the answers of the nodes
 _BEFORE_CHECKS, _BEFORE_ANSWERS = 30.0, 60.0
+_NO_PEERS = LazyRegex(r"\b0 peers\b")
 
 
 def find_past_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozenset[tuple[str, str]]:
@@ -35,25 +37,29 @@ def find_past_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozenset[t
         pod = cluster.find("Pod", namespace, name)
         for network in snapshot.networks:
             if pod and namespace in {"kube-system", *network.namespaces.get(cluster.cluster, ())}:
-                proof_age = _measure_last_proof(judge_health(snapshot, network), cluster, pod)
-                past_lines.update((name, line) for line in _list_older_lines(log, proof_age, cluster.now))
+                lines = _list_disproved_lines(judge_health(snapshot, network), cluster, pod, log)
+                past_lines.update((name, line) for line in lines)
                 break
     return frozenset(past_lines)
 
 
-def _measure_last_proof(health: Health, cluster: ClusterSnapshot, pod: Pod) -> float:
-    """The seconds since the last block of a chain that has stopped, since the readiness of a node that answers, or since its answer
-    if only the links of other nodes are broken. Infinite without a proof."""
-    ages = [inf]
-    if health.lacks_consensus:
-        all_figures = (figures for state in health.nodes for figures in state.figures)
-        ages += (figures.block_age + LATENESS for figures in all_figures if figures.block_age is not None)
+def _list_disproved_lines(health: Health, cluster: ClusterSnapshot, pod: Pod, log: Sequence[str]) -> Iterator[str]:
+    """The proofs are the last block of a chain that has stopped, and for a node that answers: its readiness, its peers, and its
+    answer itself if only the links of other nodes are broken."""
+    proof_ages = list(_list_block_ages(health)) if health.lacks_consensus else []
     for state in health.nodes:
         if (state.node.namespace, state.pod) == (pod.namespace, pod.name) and state.has_answered:
-            ages.append(age(cluster, pod.condition("Ready").changed_at))
+            proof_ages.append(age(cluster, pod.condition("Ready").changed_at))
             if _is_beside_fault(health, state):
-                ages.append(_BEFORE_ANSWERS)
-    return min(ages)
+                proof_ages.append(_BEFORE_ANSWERS)
+            if any(figures.peers for figures in state.figures):
+                yield from filter(_NO_PEERS.search, log)
+    yield from _list_older_lines(log, min(proof_ages, default=inf), cluster.now)
+
+
+def _list_block_ages(health: Health) -> Iterator[float]:
+    all_figures = (figures for state in health.nodes for figures in state.figures)
+    return (figures.block_age + LATENESS for figures in all_figures if figures.block_age is not None)
 
 
 def _is_beside_fault(health: Health, state: NodeState) -> bool:

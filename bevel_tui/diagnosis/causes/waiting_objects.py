@@ -125,12 +125,11 @@ def _wait_for_balancer(service: KubeService) -> Wait:
 
 def _find_waits_for_pods(snapshot: ClusterSnapshot) -> Iterator[Wait]:
     """Yield the workloads of networks that should have pods by now, and have none."""
-    for workload_kind in ("StatefulSet", "Deployment"):
-        for workload in snapshot.of(workload_kind):
-            if workload.replicas == 0 or not snapshot.covers(workload.namespace) or not _is_old(snapshot, workload):
-                continue
-            if not find_selected(snapshot, "Pod", workload.namespace, workload.match_labels):
-                yield from _wait_for_leader(identify_object(workload_kind, workload), "kube-controller-manager")
+    for kind in ("StatefulSet", "Deployment"):
+        for workload in snapshot.of(kind):
+            needs_pods = workload.replicas and snapshot.covers(workload.namespace) and _is_old(snapshot, workload)
+            if needs_pods and not find_selected(snapshot, "Pod", workload.namespace, workload.match_labels):
+                yield from _wait_for_leader(identify_object(kind, workload), "kube-controller-manager")
 
 
 def _find_unserved_objects(snapshot: ClusterSnapshot) -> Iterator[Wait]:

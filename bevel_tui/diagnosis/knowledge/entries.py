@@ -115,7 +115,5 @@ def _build_entry(fields: Mapping[str, Any], flags: re.RegexFlag) -> Entry:
 def match_entries(entries: Iterable[Entry], text: str) -> Iterator[tuple[Entry, re.Match[str]]]:
     """Yield the entries that match a text, in their order, each with its match."""
     for entry in entries:
-        for pattern in entry.patterns:
-            if match := pattern.search(text):
-                yield entry, match
-                break
+        if match := entry.search(text):
+            yield entry, match

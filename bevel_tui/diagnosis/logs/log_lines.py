@@ -228,10 +228,10 @@ _NOTICE = LazyRegex(
     r"No files matching import glob|no_db_file\} for _replicator|-{20}$|"  # CoreDNS; CouchDB; rulers
     r"Scout: could not post report|/telemetry\.polkadot\.io/"
 )
-#: what every healthy Besu node logs, and its count of peers, which `Health` reads itself. Unlike a notice, it is never a hint
+#: what every healthy Besu node logs. Unlike a notice, it is no hint either when nothing else explains a problem
 _ROUTINE = LazyRegex(
     r"Forcing (?:price bump|tx-pool-min-gas-price|--bonsai-limit-trie-logs)|Skipping system contract request|"
-    r"Did not find udev library|checking \d+ peers for usefulness"
+    r"Did not find udev library|checking [1-9]\d* peers for usefulness"
 )
 #: the end of a complaint that came several times
 _REPEATED = LazyRegex(r" \((?P<count>\d+) times\)$")
@@ -312,8 +312,6 @@ def is_repeated_in(message: str, text: str) -> bool:
 
 #: maximum number of characters that are kept of a continuing line
 _LONG_LINE = 300
-#: number of characters at the end of a line that show that it repeats its entry
-_REPEATED_ENDING = 40
 
 
 #: fields of an entry on lines of their own [HAProxy's client; hclog]
@@ -364,7 +362,7 @@ def _begins_entry(line: str) -> bool:
 def _adds_to_entry(line: str, entry: str) -> bool:
     if line.startswith(_TRACEBACK) or is_wrapper(line):
         return False
-    return line[-_REPEATED_ENDING:] not in entry and bool(_MARGIN.sub("", line))
+    return line[-_ENDING:] not in entry and bool(_MARGIN.sub("", line))
 
 
 def _continue_entry(entry: str, text: str) -> str:
@@ -565,7 +563,7 @@ def _find_introduction(above: list[str], errors: list[str]) -> list[str]:
         return _find_wrapped_cause(above)
     if not above or is_calm(line := above[-1]):
         return []
-    ending = errors[0][-_REPEATED_ENDING // 2 :]  # a library may log the same error with the name of the request
+    ending = errors[0][-_ENDING // 2 :]  # a library may log the same error with the name of the request
     return [line] if is_failure(line) or read_level(line) == WARNING or line.endswith(ending) else []
 
 

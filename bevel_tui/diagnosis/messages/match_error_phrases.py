@@ -50,15 +50,11 @@ def find_reporter(complaint: Complaint) -> Reporter:
     if finding.code in {"POD-CFG", "POD-START", "POD-SANDBOX", "POD-STATE"}:
         return Reporter("node", node, node, complaint.settings.text, "")
     if finding.kind not in {"Pod", "Job"}:
-        return Reporter(
-            "object", f"{finding.kind} {finding.name}", node, f"This setting is in {finding.kind} {finding.name}.", ""
-        )
-    workload = " ".join(complaint.workload)
-    settings = (
-        complaint.settings.text
-        if complaint.network
-        else f"The value comes from {workload}, or from the program's configuration or input."
-    )
+        title = f"{finding.kind} {finding.name}"
+        return Reporter("object", title, node, f"This setting is in {title}.", "")
+    settings = complaint.settings.text
+    if not complaint.network:
+        settings = f"The value comes from {' '.join(complaint.workload)}, or from the program's configuration or input."
     return Reporter("program", "the program", node, settings, complaint.settings.command)
 
 
@@ -183,11 +179,8 @@ def has_unexplained_words(match: re.Match[str], paraphrase: str) -> bool:
 
 def _find_subject(statement: Entry, clause: str) -> str:
     match = statement.search(clause)
-    return (
-        re.sub(r"[\"'`()\[\]]", "", match["what"]).replace(" nor ", " or ").replace(": ", " ").strip(" .,:(){}")
-        if match
-        else ""
-    )
+    what = re.sub(r"[\"'`()\[\]]", "", match["what"]) if match else ""
+    return what.replace(" nor ", " or ").replace(": ", " ").strip(" .,:(){}")
 
 
 def _list_clauses(message: str) -> Iterator[tuple[str, str]]:

@@ -57,10 +57,9 @@ def judge_restart(
             counted = {other.node: _count_as(other, states) for other in states}
             if objection := stop_rule.find_objection(shape.services, state.node, counted):
                 return Restart(objection=f"bevel-tui will not restart {state.node} now: {objection}.")
-            paused = stop_rule.list_paused_services(shape.services, state.node)
-            return Restart(
-                pause=stop_rule.make_sentence(stop_rule.describe_pause(paused, [state.node])) if paused else ""
-            )
+            if paused := stop_rule.list_paused_services(shape.services, state.node):
+                return Restart(pause=stop_rule.make_sentence(stop_rule.describe_pause(paused, [state.node])))
+            return Restart()
     return Restart()
 
 

@@ -119,13 +119,8 @@ def find_service(cluster: ClusterSnapshot, host: str, place: str | None) -> Kube
     if host[0].isdigit():
         return _index_services(cluster).get(host)
     parts = host.removesuffix(".").removesuffix(".cluster.local").removesuffix(".svc").split(".")
-    for service_name, service_namespace in (
-        (parts[0], parts[1] if len(parts) > 1 else place),
-        (parts[-2:][0], parts[-1]),
-    ):
-        if named_service := cluster.find("Service", service_namespace, service_name):
-            return named_service
-    return None
+    named_service = cluster.find("Service", parts[1] if len(parts) > 1 else place, parts[0])
+    return named_service or cluster.find("Service", parts[-1], parts[-2:][0])  # the name of a pod comes first
 
 
 def _is_external(host: str) -> bool:

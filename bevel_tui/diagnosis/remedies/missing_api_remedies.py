@@ -312,7 +312,9 @@ def derive_field(complaint: Complaint) -> Remedy | None:
             f"fields of this kind), or remove the field from {workload}.",
             settings.command,
         )
-    if _has_too_long_revision_label(complaint):
+    kind, name = complaint.workload
+    has_invalid_revision_label = kind == "StatefulSet" and f'metadata.labels: Invalid value: "{name}-' in complaint.text
+    if has_invalid_revision_label and "63" in complaint.text:
         return Remedy(
             f"Shorten the name of {workload} to at most 52 characters. Kubernetes adds a hash to the name and uses the result as a pod label.",
             settings.command,
@@ -338,15 +340,6 @@ def _list_pod_mutators(complaint: Complaint) -> list[str]:
         if any("pods" in rule.texts("resources") for rule in rules):
             names.append(configuration.name)
     return names
-
-
-def _has_too_long_revision_label(complaint: Complaint) -> bool:
-    kind, name = complaint.workload
-    return (
-        kind == "StatefulSet"
-        and f'metadata.labels: Invalid value: "{name}-' in complaint.text
-        and "63" in complaint.text
-    )
 
 
 #: client-go: a program asks for a version of a kind that this Kubernetes does not serve

@@ -22,6 +22,7 @@ _NODE, _TERMINATING, _DEFINED, _WEBHOOK, _DNS = 10.0, 60.0, 20.0, 60.0, 60.0
 #: taints of new nodes that a controller or agent removes [kubernetes: cloud-provider/api; Cluster API; CSI and CNI drivers]
 _UNINITIALIZED = LazyRegex(r"/uninitialized$|/agent-not-ready$")
 _INITIALIZED = 120.0
+_CRD_CONDITIONS = ("NamesAccepted", "Established")
 _FREE_UP = "Free up this resource, or add nodes."
 #: the code, the state and the remedy by a node's condition
 _NODES = {
@@ -239,7 +240,7 @@ def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
     for definition in snapshot.of("CustomResourceDefinition"):
         old = age(snapshot, definition.created_at)
         severity: Severity | None = None if _concerns_networks([definition.spec.text("group")]) else "warning"
-        bad = _find_failed_condition(definition)
+        bad = next((c for c in definition.conditions if c.is_false and c.type in _CRD_CONDITIONS), None)
         # conflicting names are permanent; the other condition becomes true within seconds
         if bad and (old >= _DEFINED or bad.type == "NamesAccepted"):
             yield locate(snapshot, "CustomResourceDefinition", definition).report(
@@ -262,10 +263,6 @@ def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
                 blames=(f"Service/{service.namespace}/{service.name}",),
                 severity=severity,
             )
-
-
-def _find_failed_condition(definition: KubeObject) -> ObjectCondition | None:
-    return next((c for c in definition.conditions if c.is_false and c.type in {"NamesAccepted", "Established"}), None)
 
 
 def has_no_ready_endpoint(snapshot: ClusterSnapshot, service: ObjectReference) -> bool:

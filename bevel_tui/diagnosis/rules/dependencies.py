@@ -62,9 +62,6 @@ _DATA_SOURCE = LazyRegex(r"DataSource Type (?P<kind>\w+) by Name (?P<name>[\w.-]
 _Planned = tuple[NetworkFacts, SnapshotStep]
 
 
-DependencyNode = ClusterItem
-
-
 def parse_key(cluster: str, key: str) -> ClusterItem:
     """Parse ``Kind/namespace/name``, the format in findings and plans. The prefix ``@cluster/`` refers to another
     cluster."""
@@ -116,7 +113,7 @@ class DependencyGraph:
 
     def __init__(self, snapshot: Snapshot) -> None:
         self.snapshot = snapshot
-        self._clusters = {cluster.cluster: cluster for cluster in snapshot.clusters}
+        self._planned = [(network, step) for network in snapshot.networks for step in network.steps]
         self._changed = [
             (ClusterItem(cluster.cluster, change.kind, change.namespace, change.name), change.release)
             for cluster in snapshot.clusters
@@ -127,7 +124,7 @@ class DependencyGraph:
         """The direct dependencies of `subject`, the closest first."""
         if subject.kind == "Cluster":
             return
-        cluster = self._clusters.get(subject.cluster)
+        cluster = self.snapshot.cluster(subject.cluster)
         if subject.kind == "Host":
             yield from self._needs_of_host(subject)
         elif subject.kind == "Release":
@@ -176,7 +173,7 @@ class DependencyGraph:
 
     def _get_cluster(self, name: str) -> ClusterSnapshot:
         """A cluster that was not observed has no objects."""
-        return self._clusters.get(name) or ClusterSnapshot(name, 0.0)
+        return self.snapshot.cluster(name) or ClusterSnapshot(name, 0.0)
 
     # ------------------------------------------------------------ objects
 
@@ -285,10 +282,6 @@ class DependencyGraph:
                 yield from list_missing(cluster, maker.produces)
 
     # ------------------------------------------------------------ plans
-
-    @cached_property
-    def _planned(self) -> list[_Planned]:
-        return [(network, step) for network in self.snapshot.networks for step in network.steps]
 
     @cached_property
     def _steps(self) -> dict[tuple[str, str], SnapshotStep]:

@@ -135,11 +135,9 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     elif not log and not reason:
         remedy = _TRACE_SCRIPT
     code, title = ("POD-INIT", "Init container") if container in pod.init_statuses else ("POD-CRASH", "Container")
-    failure = (
-        f"fails repeatedly (exit code {exit_code}, {count} times)"
-        if count > 1
-        else f"has failed (exit code {exit_code})"
-    )
+    failure = f"fails repeatedly (exit code {exit_code}, {count} times)"
+    if count < 2:
+        failure = f"has failed (exit code {exit_code})"
     return locate(snapshot, "Pod", pod).report(
         code,
         f"{title} {container.name} {failure}" + (f": {reason}" if reason else "."),
@@ -351,9 +349,8 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
 
 def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: float) -> Iterator[Finding]:
     ready_paths = tuple(f"{{{one.name}}}" for one in pod.all_statuses if one.is_ready)  # as in spec.containers{proxy}
-    events = (
-        e for e in _list_events(snapshot, pod, "Unhealthy") if not e.subject.text("fieldPath").endswith(ready_paths)
-    )
+    events = _list_events(snapshot, pod, "Unhealthy")
+    events = [event for event in events if not event.subject.text("fieldPath").endswith(ready_paths)]
     failures = [event.message for event in events if event.message.startswith(("Readiness probe", "Startup probe"))]
     if not failures:
         return

@@ -23,10 +23,9 @@ from bevel_tui.diagnosis.object_fields import (
 )
 from bevel_tui.diagnosis.relations.rollouts import is_replaced
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, SECRET_STORES
-from bevel_tui.diagnosis.rules.dependencies import ISSUERS, RELATED
+from bevel_tui.diagnosis.rules.dependencies import ISSUERS, RELATED, ROUTES, WORKLOADS
 from bevel_tui.diagnosis.rules.storage import has_requested_size
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import (
     KubeEvent,
     KubeObject,
@@ -86,25 +85,9 @@ _BAD = {
 _ISSUING = LazyRegex(
     r"Issuing certificate as |Existing (?:issued Secret|private key) is not up to date|Fields on existing CertificateRequest"
 )
-_WATCHED = (
-    "Pod",
-    "Job",
-    "StatefulSet",
-    "Deployment",
-    "DaemonSet",
-    "ReplicaSet",
-    "PersistentVolumeClaim",
-    "Service",
-    "Node",
-    *ROUTE_KINDS,
-    "Host",
-    "Listener",
-    "Namespace",
-    "ServiceAccount",
-    "Secret",
-    "ConfigMap",
-    "HelmRelease",
-)
+_CORE_KINDS = ("Pod", "PersistentVolumeClaim", "Service", "Node", "Namespace", "ServiceAccount", "Secret", "ConfigMap")
+#: kinds of which a snapshot has all objects, so that an event about a missing one is about a deleted one
+_WATCHED = (*_CORE_KINDS, *WORKLOADS, *ROUTES, "Listener", "HelmRelease")
 
 
 def report_unnamed_problems(snapshot: ClusterSnapshot) -> list[Finding]:
@@ -119,13 +102,14 @@ def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[Finding]:
         warning, broken_for = _recent_warning(snapshot, obj, kind), _measure_outage(snapshot, kind, obj)
         if warning is None or not (warning.count >= _OFTEN if broken_for is None else broken_for >= _PATIENCE):
             continue
-        message = warning.message or warning.reason
-        finding = _report_words("EVENT", locate(snapshot, kind, obj), f"{kind} {obj.name}", warning.reason, message)
+        item = locate(snapshot, kind, obj)
+        finding = _report_words("EVENT", item, f"{kind} {obj.name}", warning.reason, warning.message)
         yield finding.model_copy(update={"severity": "error" if (broken_for or 0.0) >= _LASTING else "warning"})
 
 
 def _report_words(code: str, item: ClusterItem, subject: str, reason: str, message: str, remedy: str = "") -> Finding:
     """The finding for the words of the cluster, which follow the `subject` in its cause."""
+    message = message or reason
     cause, remedy = f"{subject}: {extract_core_message(message)}.", remedy or find_remedy(message) or UNKNOWN_EVENT
     return item.report(code, cause, remedy, command=item.kubectl("describe"), evidence=(f"{reason}: {message}",))
 
@@ -245,10 +229,10 @@ def _report_pod_states(snapshot: ClusterSnapshot) -> Iterator[Finding]:
         is_gated = ready.is_false and ready.reason not in _CONTAINERS
         if is_gated and ready.message and age(snapshot, ready.changed_at) >= _LASTING:
             yield _report_gated_pod(snapshot, pod, ready)
-        elif container := next((one for one in pod.all_statuses if one.waiting.reason not in _COMING), None):
-            reason, message = container.waiting.reason, container.waiting.message
-            subject = f"Container {container.name} is waiting ({reason})"
-            yield _report_words("POD-STATE", locate(snapshot, "Pod", pod), subject, reason, message or reason)
+        elif waiting := [container for container in pod.all_statuses if container.waiting.reason not in _COMING]:
+            state = waiting[0].waiting
+            subject = f"Container {waiting[0].name} is waiting ({state.reason})"
+            yield _report_words("POD-STATE", locate(snapshot, "Pod", pod), subject, state.reason, state.message)
 
 
 def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectCondition) -> Finding:

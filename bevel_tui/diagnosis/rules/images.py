@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.object_fields import (
     quote,
 )
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.objects import ContainerStatus, Pod
+from bevel_tui.records.objects import ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -83,7 +83,7 @@ def _describe_answer(answer: re.Match[str]) -> str:
 
 def _pull_finding(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
     image = _image_of(pod, container)
-    events = [e for e in events_about(snapshot, pod, "Pod") if e.reason == "Failed" and image in e.message]
+    events = _list_pull_errors(snapshot, pod, image)
     texts = [*(event.message for event in events), container.waiting.message]
     message = _choose_pull_message(texts, image)
     explanation, paraphrase = _explain_pull(message, pod, image)
@@ -104,6 +104,10 @@ def _pull_finding(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
         terminal=explanation.is_final and has_retried,
         facts=Facts(problem=f"The image {quote(image)} cannot be pulled because {paraphrase}." if paraphrase else ""),
     )
+
+
+def _list_pull_errors(snapshot: ClusterSnapshot, pod: Pod, image: str) -> list[KubeEvent]:
+    return [e for e in events_about(snapshot, pod, "Pod") if e.reason == "Failed" and image in e.message]
 
 
 def _choose_pull_message(texts: Sequence[str], image: str) -> str:

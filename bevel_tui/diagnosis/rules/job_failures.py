@@ -96,12 +96,9 @@ def _find_lingering_sidecar(snapshot: ClusterSnapshot, pod: Pod) -> str | None:
 def _read_last_log(snapshot: ClusterSnapshot, job: Workload, pods: list[Pod]) -> tuple[str, ...]:
     """The last log lines of a Job, from its newest pod with a log. Otherwise from a deleted pod, because a Job that
     fails permanently deletes the pod that it kept restarting."""
+    keys = []
     for pod in sorted(pods, key=lambda pod: pod.created_at or 0.0, reverse=True):
-        for key, lines in snapshot.logs.items():
-            if key.startswith(f"{pod.namespace}/{pod.name}/") and lines:
-                return lines
-    log_key_pattern = re.compile(rf"{re.escape(f'{job.namespace}/{job.name}')}-[a-z0-9]{{5}}/.+")
-    for key, lines in reversed(tuple(snapshot.logs.items())):
-        if log_key_pattern.fullmatch(key) and lines:
-            return lines
-    return ()
+        keys += [key for key in snapshot.logs if key.startswith(f"{pod.namespace}/{pod.name}/")]
+    of_any_pod = re.compile(rf"{re.escape(f'{job.namespace}/{job.name}')}-[a-z0-9]{{5}}/.+")
+    keys += filter(of_any_pod.fullmatch, reversed(tuple(snapshot.logs)))
+    return next(filter(None, map(snapshot.logs.get, keys)), ())

@@ -55,10 +55,10 @@ def report_configuration_errors(snapshot: ClusterSnapshot, pending: Pending) -> 
 
 def _advise_on_credentials(snapshot: ClusterSnapshot, pod: Pod, kind: str, secret: str) -> Remedy | None:
     """How to create the Secret of external-dns, with the key that its pod reads if this is known. None for other objects."""
-    if kind != "Secret" or not any("/external-dns" in container.image for container in pod.pod_spec.containers):
+    containers = pod.pod_spec.containers
+    if kind != "Secret" or not any("/external-dns" in container.image for container in containers):
         return None
-    variables = (variable for container in pod.pod_spec.containers for variable in container.env)
-    references = (variable.part("valueFrom", "secretKeyRef") for variable in variables)
+    references = (variable.part("valueFrom", "secretKeyRef") for container in containers for variable in container.env)
     key = next((reference.text("key") for reference in references if reference.value("name") == secret), "")
     return Remedy(
         "No release creates this Secret, and backups do not contain it. Create it from a file that has the credential and the name of "

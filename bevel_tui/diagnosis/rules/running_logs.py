@@ -233,11 +233,7 @@ def _log_finding(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introdu
         **groups,
     }
     remedy: str = entry.remedy.fill(**placeholders)
-    command = (
-        kubectl(None, entry.command.format(**placeholders))
-        if entry.command
-        else kubectl(placeholders["ns"], f"logs {pod.name} --tail=100")
-    )
+    command = kubectl(None, (entry.command or "-n {ns} logs {pod} --tail=100").format(**placeholders))
     if entry.code == "PVC-FULL":
         remedy, resize = advise_on_full_disk(snapshot, pod)
         command = resize or command

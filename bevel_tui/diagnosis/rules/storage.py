@@ -38,10 +38,8 @@ def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Itera
     for claim in snapshot.of(_CLAIM):
         if not needs_missing_class(snapshot, claim):
             continue
-        problem, step = (
-            "it has no StorageClass, and the cluster has no default class",
-            "mark a StorageClass as the default",
-        )
+        problem = "it has no StorageClass, and the cluster has no default class"
+        step = "mark a StorageClass as the default"
         if class_name := claim.spec.text("storageClassName"):
             problem, step = f"StorageClass {class_name} does not exist", "create the class"
         waits = may_come(pending, "StorageClass", class_name, None)

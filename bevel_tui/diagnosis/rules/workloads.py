@@ -31,7 +31,7 @@ from bevel_tui.diagnosis.object_fields import (
 from bevel_tui.diagnosis.relations.awaited_controllers import find_stopped_component
 from bevel_tui.diagnosis.rules.cluster_rules import WEBHOOK_KINDS, has_no_ready_endpoint
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.objects import KubeObject, ObjectReference, Pod, Workload
+from bevel_tui.records.objects import KubeEvent, KubeObject, ObjectReference, Pod, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -241,10 +241,7 @@ def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> 
     """Report WH-TRUST and WH-TIMEOUT for the webhook's configuration, because it may affect several workloads."""
     for event in snapshot.of("Event"):
         match = _HOOK.search(event.message) if event.reason == "FailedCreate" else None
-        if match is None or not is_fresh(snapshot, event):
-            continue
-        workload = snapshot.find(event.subject.kind, event.subject.namespace, event.subject.name)
-        if workload is None or not _lacks_pods(snapshot, event.subject.kind, workload):
+        if match is None or _is_resolved(snapshot, event):
             continue
         call = explain_failed_call(event.message, match["webhook"])
         for kind, config in _find_webhook_configs(snapshot, event.message):
@@ -253,6 +250,12 @@ def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> 
                 yield item.report(
                     call.code, cause, call.remedy, command=item.kubectl("get", "-o yaml"), evidence=(event.message,)
                 )
+
+
+def _is_resolved(snapshot: ClusterSnapshot, event: KubeEvent) -> bool:
+    """Whether an event is old, or its workload has all its pods now or no longer exists."""
+    workload = snapshot.find(event.subject.kind, event.subject.namespace, event.subject.name)
+    return not (workload and is_fresh(snapshot, event) and _lacks_pods(snapshot, event.subject.kind, workload))
 
 
 def _has_dead_webhook(snapshot: ClusterSnapshot, config: KubeObject) -> bool:
