@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Mapping, Sequence
-from typing import TextIO
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, TextIO
 
-from bevel_tui.cli.output.renderer import Renderer, render
 from bevel_tui.cli.output.text_stream import TextStream, is_dumb, is_terminal, wants_colour
 
-__all__ = ["choose", "render", "results", "summarise"]
+if TYPE_CHECKING:  # it loads the events, which `results` does not need
+    from bevel_tui.cli.output.renderer import Renderer
 
 
 def choose(
@@ -59,13 +59,3 @@ def results(
     """The stream for results: summary, checks, plan."""
     out = stdout or sys.stdout
     return TextStream(out, wants_colour(colour, out, os.environ if environ is None else environ))
-
-
-def summarise(renderer: Renderer, printer: TextStream, *, next_steps: Sequence[str] = ()) -> None:
-    """Print the summary of a run. With JSON lines there is none, because stdout holds only objects."""
-    from bevel_tui.cli.output.summary import write
-    from bevel_tui.views.state import RunView
-
-    view = getattr(renderer, "view", None)
-    if isinstance(view, RunView):
-        write(printer, view, next_steps=next_steps)

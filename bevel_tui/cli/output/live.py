@@ -21,7 +21,7 @@ from bevel_tui.views.deployment.run_problems import draw_needs
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, strip_styles
+from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 
 #: the view does not use more of a large terminal: cells, and lines for the table of steps
@@ -46,11 +46,6 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     lines += needs
     lines += list_activity(view, now, within(min(_MOST_STEPS, canvas.height - len(lines))))
     return [within(1).fit(*line) for line in lines[: canvas.height]]
-
-
-def plain(lines: Sequence[Line]) -> str:
-    """The lines without styles."""
-    return "\n".join(strip_styles(line).rstrip() for line in lines)
 
 
 #: seconds after which the view is drawn again without an event, for its clocks
