@@ -2,8 +2,9 @@ import io
 
 from bevel_tui.cli.output.errors import show
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.problems import draw_problem, format_problem, merge_equal
+from bevel_tui.views.problems import draw_problem, format_problem, from_finding, merge_equal
 from bevel_tui.views.text_width import Canvas
 
 
@@ -11,6 +12,14 @@ def test_equal_causes_become_one_problem_with_all_places():
     problems = [Problem("No image.", "Push it.", places=(name,)) for name in ("a", "b", "a")]
     merged = merge_equal([*problems, Problem("No room.", "Add a node.")])
     assert [(problem.cause, problem.places) for problem in merged] == [("No image.", ("a", "b")), ("No room.", ())]
+
+
+def test_a_ledger_finding_names_its_node_or_its_network():
+    facts = {"severity": "error", "cluster": "east", "kind": "Ledger", "cause": "Broken.", "remedy": "Mend it."}
+    of_node = Finding(code="LEDGER-PEERS", namespace="acme", name="peer0", **facts)
+    of_network = Finding(code="NET-PARTITION", name="trade", **facts)
+    assert from_finding(of_node).places == ("node peer0 in east/acme",)
+    assert from_finding(of_network).places == ("the ledger of trade",)
 
 
 def test_a_narrow_screen_loses_no_word_of_a_problem():

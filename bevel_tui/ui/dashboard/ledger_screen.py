@@ -365,9 +365,8 @@ class TransactionPanel(Lines):
         lines: list[Line] = []
         if outcome.block is not None:
             spans = [(clean(f"Sent in {outcome.cluster}. Block {outcome.block} is in"), "")]
-            for cluster, (arrived, nodes) in ledger_explorer.count_arrivals(
-                heights, outcome.channel, outcome.block
-            ).items():
+            arrivals = ledger_explorer.count_arrivals(heights, outcome.channel, outcome.block)
+            for cluster, (arrived, nodes) in arrivals.items():
                 state = "ok" if arrived else "running"
                 spans += [(f"  {glyph(state)} {cluster}", style(state)), (f" {arrived}/{nodes} nodes", "dim")]
             lines += wrap(canvas, *spans)
