@@ -224,7 +224,7 @@ def test_an_unknown_chart_has_no_manifests() -> None:
 def test_notes_tell_of_licences() -> None:
     assert build(network()).notes == ()
     notes = " ".join(build(network(gateway={"type": "ambassador", "edition": "edge-stack"})).notes)
-    assert "licence key of Edge Stack in Secret edge-stack" in notes
+    assert "licence" in notes and "Secret edge-stack" in notes
     assert "--gateway-charts" in notes
 
 

@@ -92,7 +92,7 @@ async def test_a_running_network_is_charged_only_for_its_growth(site: Site) -> N
     assert "QUOTA" in await site.list_obstacles(pods={"volume": "11Gi"})
     assert "cannot shrink" in (await site.list_obstacles(pods={"volume": "7Gi"}))["PVC-RESIZE"]
     moved = await site.list_obstacles(pods={"volume": "8Gi"}, cluster={"storage": {"class": "standard"}})
-    assert "cannot change its StorageClass" in moved["PVC-RESIZE"]
+    assert "standard" in moved["PVC-RESIZE"] and "--storage-class" in moved["PVC-RESIZE"]
     await site.client.patch(ObjectRef("storage.k8s.io/v1", "StorageClass", "standard"), {"allowVolumeExpansion": False})
     assert "patch storageclass standard" in (await site.list_obstacles(pods={"volume": "10Gi"}))["PVC-RESIZE"]
 

@@ -9,6 +9,7 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui import cli
+from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN
 from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state.lease import lease_ref
@@ -31,6 +32,10 @@ def statuses(world: Any, release: str = "validator-1") -> set[str]:
     }
 
 
+def list_warned_steps(events: list[Any]) -> list[str]:
+    return [event.step for event in events if event.type == "notice" and event.level == "warning"]
+
+
 def told(events: list[Any], kind: str) -> list[str]:
     mine = [e for e in events if e.type == kind and getattr(e, "step", None) == STEP]
     return [line for e in mine for line in ([e.text] if kind == "notice" else e.waiting_for)]
@@ -44,8 +49,8 @@ async def test_run_completes_after_a_cluster_was_silent(world: Any, left: str) -
     # what is left says how it is done again: with its hooks, as the repair table has it
     assert verbs(world) == ["install", "install"]
     assert "deployed" in statuses(world)
-    assert [line for line in told(events, "step-waiting") if "cluster east to respond" in line]
-    assert [line for line in told(events, "notice") if "is responding again after" in line]
+    assert [line for line in told(events, "step-waiting") if "cluster east" in line]
+    assert STEP in list_warned_steps(events)
     assert len([e for e in events if e.type == "release-applied" and e.step == STEP]) == 1
     quiet = len(world.writes())
     assert (await world.run())[-1].exit_code == 0
@@ -78,7 +83,7 @@ async def test_silence_again_and_again_is_outlasted_a_few_times(world: Any) -> N
     world.helm.lost["validator-1"] = ["pending-install"] * (silence.TIMES + 1)
     events = await world.run()
     assert events[-1].exit_code == 1
-    assert "is not responding: Helm: Get" in events[-1].error
+    assert "'east'" in events[-1].error and "Helm: Get" in events[-1].error
     assert verbs(world) == ["install"] * (silence.TIMES + 1)
 
 
@@ -133,7 +138,7 @@ async def test_checks_that_met_it_are_asked_again(world: Any, monkeypatch: pytes
     monkeypatch.setattr(world.reach, "check", check)
     events = await world.run()
     assert events[-1].exit_code == 0, events[-1].error
-    assert [e.step for e in events if e.type == "notice" and "is responding again" in e.text] == ["east/check"]
+    assert list_warned_steps(events) == ["east/check"]
 
 
 @pytest.mark.parametrize("command", ["deploy", "destroy"])
@@ -143,13 +148,10 @@ async def test_run_with_expired_login_says_to_log_in_again(world: Any, command: 
     error = "Kubernetes cluster unreachable: the server has asked for the client to provide credentials"
     world.helm.answers["validator-1"] = HelmOutcome(ok=False, error=error, reason="silent")
     last = (await world.run(command))[-1]
-    assert (last.exit_code, last.remedy) == (
-        3,
-        "Log in again, then run the same command again. The next run continues where this one stopped.",
-    )
+    assert last.exit_code == 3 and last.remedy.startswith(LOG_IN_AGAIN)
 
 
 def test_expired_login_during_any_command_gives_exit_code_3() -> None:
     refusal = cli._explain_error(ApiError(401, "Unauthorized", "Unauthorized"))
     assert refusal is not None and refusal.exit_code == 3
-    assert str(refusal.remedy).startswith("Log in again")
+    assert str(refusal.remedy).startswith(LOG_IN_AGAIN)

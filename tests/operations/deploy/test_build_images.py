@@ -230,7 +230,9 @@ async def test_a_docker_without_daemon_is_passed_over(tmp_path: Path, environmen
     assert await build_images.choose_builder(build, {**environment, "FAILS": "docker info"}) == "podman"
     with pytest.raises(BevelError) as refusal:
         await build_images.choose_builder(build, {**environment, "FAILS": "* info"})
-    assert refusal.value.details == ("docker: the cause", "podman: the cause", "buildah: not found on the PATH")
+    docker, podman, buildah = refusal.value.details
+    assert (docker, podman) == ("docker: the cause", "podman: the cause")
+    assert buildah.startswith("buildah:") and "PATH" in buildah
 
 
 @pytest.mark.parametrize(("verb", "call_count"), [("build", 1), ("push", 2)])

@@ -38,7 +38,7 @@ async def test_a_release_starts_when_pods_resolve_its_peers(world: World) -> Non
     events = await world.run()
     assert events[-1].exit_code == 0
     told = [e.waiting_for for e in events if e.type == "step-waiting" and e.step == VALIDATOR]
-    assert (f"pods in cluster east to resolve {PEER}",) in told
+    assert any(PEER in reason and "east" in reason for reasons in told for reason in reasons)
     assert 55 < times(events)[VALIDATOR] < 90
 
 

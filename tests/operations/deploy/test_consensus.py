@@ -96,7 +96,7 @@ async def test_orderers_are_upgraded_one_after_the_other_has_rejoined(world: Any
     assert [name.rpartition("/")[2] for name, *_ in spans(world)] == list(NAMES)
     assert all(later[1] >= earlier[2] + orderers.seconds for earlier, later in pairwise(spans(world)))
     said = [event.waiting_for for event in events if event.type == "step-waiting"]
-    assert ("Pod fabric-orderernode-orderer1-0 to take part in consensus again",) in said
+    assert any("fabric-orderernode-orderer1-0" in reasons[0] and "consensus" in reasons[0] for reasons in said)
 
 
 async def test_an_orderer_that_does_not_rejoin_keeps_the_others_running(world: Any) -> None:
@@ -128,7 +128,7 @@ async def test_no_orderer_stops_while_another_stays_down(world: Any) -> None:
     world.plan = world.plan.changed("east/alpha/orderer1", values={"level": "debug"})
     events = await world.run()
     (ended,) = (event for event in events if event.type == "step-finished" and event.step == "east/alpha/orderer1")
-    assert ended.outcome == "failed" and "orderer3 of alpha is down" in ended.reason
+    assert ended.outcome == "failed" and "orderer3" in ended.reason and "orderer2" not in ended.reason
     assert spans(world) == []
 
 

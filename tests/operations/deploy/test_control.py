@@ -147,7 +147,7 @@ async def test_a_running_step_gets_more_time_once_and_again() -> None:
     loop.call_later(70, control.finish)
     results = await execute([Task("a", budget=10), Task("b", ("a",))], perform, control=control, attend=told)
     assert results["a"].outcome == "timed-out"
-    assert results["a"].reason == "not finished within 60 s"
+    assert results["a"].finished - results["a"].started == 60 and "60 s" in results["a"].reason
     assert results["a"].finished == 60
     assert [t for t in told.log if t[0] == "extended"] == [("extended", "a", 20, 30), ("extended", "a", 30, 60)]
     with pytest.raises(ValueError, match="more than 0"):

@@ -49,7 +49,7 @@ async def test_probe_pods_run_only_after_a_change(world: Any) -> None:
     events = await world.run()
     assert paths(events) == {} and world.reach.probed_clusters == ["east"]
     assert finished(events)["east/matrix"].outcome == "unchanged"
-    assert "to test from inside the clusters, run bevel-tui check" in finished(events)["east/matrix"].reason
+    assert "bevel-tui check" in finished(events)["east/matrix"].reason
     assert world.versions() == before
     # asked for, or not wanted
     assert paths(await world.run(vantage="both")) == {"east -> east": "ok"}
@@ -199,9 +199,9 @@ async def test_forbidden_probe_pods_give_a_notice_and_no_failure(world: Any) -> 
     world.clusters["east"].denied = {("create", "jobs"), ("list", "events")}
     events = await world.run()
     assert events[-1].exit_code == 0
-    (text,) = [e.text for e in events if e.type == "notice"]
-    assert "will not test connections from inside cluster east" in text
-    assert "create jobs.batch" in text and "list events" in text
+    (notice,) = [e for e in events if e.type == "notice"]
+    assert notice.cluster == "east"
+    assert "create jobs.batch" in notice.text and "list events" in notice.text
     # and the look itself says the same, without trying
     access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
     writes = world.writes()

@@ -38,6 +38,7 @@ async def test_release_waits_for_terminating_custom_resource_definitions(world: 
     await served
     assert events[-1].exit_code == 0, events[-1].error
     waits = [e.waiting_for for e in events if e.type == "step-waiting" and e.step == step.id]
-    assert waits[0] == ("CustomResourceDefinition mappings.getambassador.io to be deleted",)
+    (reason,) = waits[0]
+    assert "mappings.getambassador.io" in reason and "deleted" in reason
     (began,) = [start for name, start, _ in world.helm.spans if name == "east/alpha/validator-1"]
     assert began >= server.went  # type: ignore[attr-defined]

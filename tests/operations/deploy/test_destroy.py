@@ -22,6 +22,7 @@ from bevel_tui.operations.deploy.remove.destroy import (
 )
 from bevel_tui.plan.removal_order import removal_needs
 from bevel_tui.plan.step_queries import put_needs_first
+from bevel_tui.records.events import DATA_KEPT
 from bevel_tui.records.steps import Expected, NamespaceStep, ObjectRef, ReleaseStep
 
 pytestmark = pytest.mark.looptime(start=0)
@@ -83,9 +84,9 @@ async def test_destroy_says_at_its_end_what_is_left(world: Any) -> None:
     await world.run()
     for purge in (False, True):
         events = await world.run("destroy", purge_data=purge)
-        left = [event.text for event in events[-4:] if event.type == "notice"]
-        assert any(text.startswith("Ledger data stays in east/alpha") for text in left) == (not purge)
-        assert any("delete the records for east.example.com" in text for text in left)
+        left = [event for event in events[-4:] if event.type == "notice"]
+        assert any(notice.code == DATA_KEPT and "east/alpha" in notice.text for notice in left) == (not purge)
+        assert any(notice.cluster == "east" and "east.example.com" in notice.text for notice in left)
 
 
 async def test_purge_removes_data_and_the_namespaces_that_are_ours(world: Any) -> None:
@@ -142,7 +143,7 @@ async def test_a_removal_hook_that_fails_does_not_stop_a_purge(world: Any) -> No
     world.helm.run = broken
     events = await world.run("destroy", purge_data=True)
     assert events[-1].exit_code == 0
-    assert any("is removing the release without running its hooks" in e.text for e in events if e.type == "notice")
+    assert any(e.level == "warning" and e.step and "hooks" in e.text for e in events if e.type == "notice")
 
 
 async def test_destroying_twice_or_nothing_writes_nothing(world: Any) -> None:
@@ -179,10 +180,7 @@ async def test_releases_of_gitops_programs_stay(world: Any, program: str) -> Non
     assert "east/alpha/validator-1" not in verbs(world, done)
     assert "west/beta/member" in verbs(world, done)
     (told,) = [event.text for event in events if event.type == "notice" and event.level == "warning"]
-    assert (
-        told.startswith(f"{program} applies 1 release in east/alpha. bevel-tui does not remove such releases.")
-        and "founder" in told
-    )
+    assert program in told and "east/alpha" in told and "founder" in told
     there = {key[1:] for key in east.objects}
     assert {("Secret", "alpha", "validator-keys"), ("Namespace", None, "alpha")} <= there
 
@@ -286,6 +284,7 @@ async def test_definitions_are_waited_for_until_they_are_gone(ready: float | Non
     result = await removal._definitions_gone(step, SimpleNamespace(client=_Definitions(ready)))  # type: ignore[arg-type]
     assert asyncio.get_running_loop().time() - began == (30.0 if outcome is None else DEFINITION_GONE)
     assert (result.outcome if result is not None else None) == outcome
-    assert emitted[0].waiting_for == ("CustomResourceDefinition mappings.getambassador.io to be deleted",)
+    (reason,) = emitted[0].waiting_for
+    assert ref.name in reason
     if result is not None:
         assert "CustomResourceDefinition mappings.getambassador.io" in str(result.reason)

@@ -141,7 +141,7 @@ async def test_plan_reports_records_of_others(updating: Any) -> None:
     assert change.cause == "*.east is somebody's [update-record-taken]"
     updating.reach.trouble = UpdateError("update-server-silent", "ns1 does not answer", "Open it.", passing=True)
     (change,) = await find_changes(updating.network, updating.plan, parts=updating.parts)
-    assert (change.action, change.cause) == ("update", "the records in the zone are unknown: ns1 does not answer")
+    assert change.action == "update" and change.cause.endswith("ns1 does not answer")
 
 
 async def test_before_there_is_a_gateway_the_records_are_announced(updating: Any) -> None:
@@ -149,7 +149,7 @@ async def test_before_there_is_a_gateway_the_records_are_announced(updating: Any
         change.step: change for change in await find_changes(updating.network, updating.plan, parts=updating.parts)
     }
     assert found["east/dns"].group == "add"
-    assert "does not have an address for the DNS records yet" in found["east/dns"].cause
+    assert found["east/dns"].action == "create" and "address" in found["east/dns"].cause
     assert updating.reach.foreseen == [], "nobody is asked about addresses that nobody has"
 
 

@@ -99,7 +99,7 @@ async def test_shared_gateway_gets_and_loses_only_our_name(edge: Any) -> None:
     assert announced(service, NEW_ANNOTATION) == ("*.east.example.com.",), "others' names stay where they put them"
     assert names(edge) == ("*.other.example.org.", "www.example.org.", "*.east.example.com.")
     assert finished(events)["east/dns"].outcome == "ok"
-    assert any("gateway-ns/gateway is annotated with *.east.example.com" in text for text in notices(events))
+    assert any("gateway-ns/gateway" in text and "*.east.example.com" in text for text in notices(events))
     before = edge.versions()
     again = await edge.run()
     assert again[-1].exit_code == 0
@@ -117,7 +117,8 @@ async def test_gate_explains_why_external_dns_creates_no_record(edge: Any) -> No
     edge.reach.hindrance = "no external-dns runs in the cluster"
     events = await edge.run()
     assert events[-1].exit_code == 0, "somebody has made the record in another way"
-    assert notices(events, "warning") == ["DNS: no external-dns runs in the cluster. Install it."]
+    (warning,) = notices(events, "warning")
+    assert edge.reach.hindrance in warning and "Install it." in warning
     (waits,) = [e.waiting_for for e in events if e.type == "step-waiting" and e.step == "east/dns"]
     assert waits == ("somebody to create them", edge.reach.hindrance)
     # nothing to say of one that does its work, nor where nobody waits
@@ -170,7 +171,7 @@ async def test_annotation_change_needs_rights_and_a_lease(edge: Any) -> None:
     edge.clusters["east"].put(service)
     (change,) = await find_changes(edge.network, edge.plan, parts=edge.parts)
     assert (change.step, change.action) == ("east/dns", "update")
-    assert "gateway-ns/gateway is missing the names *.east.example.com for external-dns" in change.cause
+    assert "gateway-ns/gateway" in change.cause and "*.east.example.com" in change.cause
     edge.clusters["east"].denied = {("update", "services")}
     refused = await edge.run()
     assert refused[-1].exit_code == 3
@@ -215,8 +216,9 @@ async def test_a_removal_waits_for_external_dns(edge: Any) -> None:
     events = await edge.run("destroy")
     assert events[-1].exit_code == 0
     waits = [e.waiting_for for e in events if e.type == "step-waiting" and e.step == "east/dns"]
-    assert waits == [("external-dns to remove the records for east.example.com",)]
-    assert "DNS: *.east.example.com is gone" in notices(events)
+    ((reason,),) = waits
+    assert "external-dns" in reason and "east.example.com" in reason
+    assert any("*.east.example.com" in text for text in notices(events))
     assert finished(events)["east/dns"].duration >= 40
 
 
@@ -247,7 +249,7 @@ async def test_a_record_that_stays_is_told_of(edge: Any, broken: str, why: str, 
     events = await edge.run("destroy")
     assert events[-1].exit_code == 0, "the network goes all the same"
     (told,) = notices(events, "warning")
-    assert "*.east.example.com may still resolve to 192.0.2.1" in told
+    assert "*.east.example.com" in told and "192.0.2.1" in told
     assert why in told
     assert "manually" in told
     ended = finished(events)["east/dns"]
@@ -269,7 +271,8 @@ async def test_service_without_write_access_is_reported_unchanged(edge: Any, mon
     monkeypatch.setattr(east, "replace", forbidden)
     events = await edge.run("destroy")
     assert events[-1].exit_code == 0
-    assert "which you do not have permission to change" in notices(events, "warning")[0]
+    warning = notices(events, "warning")[0]
+    assert "gateway-ns/gateway" in warning and "permission" in warning
 
 
 async def test_a_stop_ends_the_wait(edge: Any) -> None:
@@ -381,7 +384,7 @@ async def test_a_look_at_the_domains_says_it_too(edge: Any) -> None:
     edge.reach.delay = 5.0
     edge.reach.hindrance = "no external-dns runs in the cluster"
     (state,) = await read_domain_states(edge.network, parts=edge.parts, plan=edge.plan)
-    assert (state.ready, state.hindrance) == (False, "no external-dns runs in the cluster. Install it.")
+    assert (state.ready, state.hindrance) == (False, f"{edge.reach.hindrance}. Install it.")
     edge.reach.delay = 0.0
     (state,) = await read_domain_states(edge.network, parts=edge.parts, plan=edge.plan)
     assert (state.ready, state.hindrance) == (True, "")

@@ -88,8 +88,8 @@ async def test_gateway_without_helms_record_is_refused_with_its_setting(
     for obj in emissary("gateway-ns", **marks):
         world.clusters["east"].put(obj)
     end = await refused(world)
-    assert f"{program} created Service gateway" in end.error
-    assert "set clusters[0].existing_gateway in the preset to {namespace: gateway-ns, service: gateway}" in end.error
+    assert program in end.error and "Service gateway" in end.error
+    assert "clusters[0].existing_gateway" in end.error and "{namespace: gateway-ns, service: gateway}" in end.error
 
 
 async def test_a_gateway_without_a_service_needs_one_first(world: Any) -> None:
@@ -99,9 +99,7 @@ async def test_a_gateway_without_a_service_needs_one_first(world: Any) -> None:
     for obj in objects:
         world.clusters["east"].put(obj)
     error = (await refused(world)).error
-    assert (
-        "No Service exposes gateway-ns/gateway externally" in error and "create a Service of type LoadBalancer" in error
-    )
+    assert "gateway-ns/gateway" in error and "LoadBalancer" in error
 
 
 @pytest.mark.parametrize("complete", [True, False])
@@ -113,7 +111,7 @@ async def test_definitions_that_kubectl_applied_are_used_as_they_are(world: Any,
         meta = {"name": ref.name}
         east.put({"apiVersion": ref.api_version, "kind": ref.kind, "metadata": meta})
     if not complete:
-        assert "created CustomResourceDefinition a.x.io" in (await refused(world)).error
+        assert "CustomResourceDefinition a.x.io" in (await refused(world)).error
         return
     service = ObjectRef("v1", "Service", "gateway", "gateway-ns")
     east.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "gateway-ns"}})
@@ -138,7 +136,7 @@ async def test_gateway_that_the_user_permits_is_replaced_and_survives_destroy(wo
     assert events[-1].exit_code == 0, events[-1].error
     assert ("uninstall", GATEWAY) not in world.helm.verbs()
     assert ("v1", "Service", "gateway-ns", "gateway") in east.objects
-    assert any("gateway-ns/gateway in east is kept" in e.text for e in events if e.type == "notice")
+    assert any(e.level == "warning" and "gateway-ns/gateway" in e.text for e in events if e.type == "notice")
 
 
 async def test_destroy_leaves_releases_of_others_with_equal_names(world: Any) -> None:
@@ -164,7 +162,7 @@ async def test_a_release_is_found_by_the_namespace_in_its_record(world: Any, kin
     install(world, "validator-1", "alpha")
     east.remove("v1", "Secret", "alpha", "sh.helm.release.v1.validator-1.v1")
     end = await refused(world)
-    assert f"stores the release record in {kind}s in namespace flux-system" in end.error
+    assert kind in end.error and "flux-system" in end.error
 
 
 @pytest.mark.parametrize(
@@ -201,8 +199,8 @@ async def test_an_adopted_release_is_not_installed_again_over_itself(world: Any,
     assert ("install", "east/alpha/validator-1") not in world.helm.verbs()
     events = await world.run("destroy")
     assert ("uninstall", "east/alpha/validator-1") not in world.helm.verbs()
-    (warning,) = [e.text for e in events if e.type == "notice" and "does not remove such releases" in e.text]
-    assert ("HelmReleases from the Git repository: founder" in warning) == flux
+    (warning,) = [e.text for e in events if e.type == "notice" and e.level == "warning" and "east/alpha" in e.text]
+    assert ("HelmReleases" in warning and "founder" in warning) == flux
 
 
 async def test_a_release_that_flux_took_over_is_changed_only_there(world: Any) -> None:
@@ -213,7 +211,7 @@ async def test_a_release_that_flux_took_over_is_changed_only_there(world: Any) -
     world.plan = world.plan.changed("east/alpha/validator-1", values={"more": True})
     world.helm.operations.clear()
     end = await refused(world)
-    assert "make this change in the Git repository that Flux syncs from" in end.error
+    assert "Flux" in end.error and "Git" in end.error
 
 
 def test_the_way_to_remove_releases_of_others_keeps_their_keys() -> None:

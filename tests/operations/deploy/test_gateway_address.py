@@ -18,6 +18,7 @@ from bevel_tui.operations.deploy.dns import gateway_step
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.records.errors import Code
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, DnsStep
 
@@ -59,7 +60,7 @@ async def test_names_with_another_address_are_refused(world: Any) -> None:
     events = await world.run()
     end = next(event for event in events if event.type == "step-finished" and event.step == "east/dns")
     assert end.outcome == "failed"
-    assert "Reassign 192.0.2.9 to Service gateway-ns/gateway" in end.remedy
+    assert end.code == Code.GATEWAY_ADDRESS and "192.0.2.9" in end.remedy and "gateway-ns/gateway" in end.remedy
 
 
 async def test_wait_for_an_address_ends_with_a_failed_gateway(world: Any) -> None:

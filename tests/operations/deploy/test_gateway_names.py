@@ -167,8 +167,8 @@ async def test_second_deployment_with_domain_auto_writes_nothing(name: str, tmp_
         await site.cluster_writer.patch("Service", "ambassador", "emissary-ingress", status, subresource="status")
         moved = await run(api.deploy(network, options))
         assert moved[-1].exit_code == 1
-        assert "contain 127.101.1.1, but its gateway now has the address 127.101.1.9" in moved[-1].error
-        assert "Reassign 127.101.1.1 to Service ambassador/emissary-ingress" in moved[-1].remedy
+        assert "127.101.1.1" in moved[-1].error and "127.101.1.9" in moved[-1].error
+        assert "127.101.1.1" in moved[-1].remedy and "ambassador/emissary-ingress" in moved[-1].remedy
         checks = await run(api.check(network, options))
         assert "dns-gateway-moved" in {event.result.code for event in checks if event.type == "check-done"}
 

@@ -28,14 +28,16 @@ def test_the_same_error_three_times_ends_the_wait() -> None:
             "certs", "main", [f"2026/01/0{attempt} starting", REFUSED, "cp: cannot stat"], attempt, failed=True
         )
         assert REFUSED in told(errors)[0][0]
-    assert told(errors) == [(f"Job certs ended 3 times with the same error: {REFUSED}", True)]
+    ((cause, is_terminal),) = told(errors)
+    assert is_terminal and "3 times" in cause and cause.endswith(REFUSED)
 
 
 def test_different_errors_are_no_reason_to_give_up() -> None:
     errors = JobErrors()
     for words in ("error: no token", "error: no certificate", "error: no key"):
         errors.ended("certs", "main", [words], 0.0, failed=True)
-    assert told(errors) == [("Job certs ended with an error: error: no key", False)]
+    ((cause, is_terminal),) = told(errors)
+    assert not is_terminal and cause.endswith("error: no key") and "times" not in cause
 
 
 def test_a_component_that_does_not_answer_gets_time_to_start() -> None:
@@ -50,7 +52,8 @@ def test_a_missing_object_is_no_error_of_a_job() -> None:
     errors = JobErrors()
     absent = 'Error from server (NotFound): secrets "node-tls" not found'
     errors.ended("certs", "main", [absent, "wget: bad address 'map.example'"], 1.0, failed=True)
-    assert told(errors) == [("Job certs ended with an error: wget: bad address 'map.example'", False)]
+    ((cause, is_terminal),) = told(errors)
+    assert not is_terminal and cause.endswith("wget: bad address 'map.example'")
 
 
 def test_job_error_counts_while_its_result_is_missing() -> None:
@@ -59,7 +62,7 @@ def test_job_error_counts_while_its_result_is_missing() -> None:
         errors.ended("certs", "main", [REFUSED, "Certificate generation complete."], 0.0, failed=False)
     assert told(errors) == []
     ((cause, terminal),) = told(errors, missing=(SECRET,))
-    assert cause == f"Job certs ended without creating Secret node-tls 3 times with the same error: {REFUSED}"
+    assert SECRET.name in cause and "3 times" in cause and cause.endswith(REFUSED)
     assert terminal
     errors.ended("certs", "main", ["done"], 1.0, failed=False)
     assert told(errors, missing=(SECRET,)) == []

@@ -12,6 +12,7 @@ import pytest
 
 from bevel_tui import locations
 from bevel_tui.operations.deploy.install.keys_step import make_keys
+from bevel_tui.records.errors import Code
 from bevel_tui.records.events import EVENTS
 from bevel_tui.records.steps import KeysStep, SecretValue
 
@@ -107,7 +108,7 @@ async def test_a_password_that_would_break_a_script(world: Any, monkeypatch: pyt
     with_keys(world, password=SecretValue(env="ACCOUNT", word=True))
     events = await world.run()
     assert events[-1].exit_code == 2
-    assert "environment variable ACCOUNT" in events[-1].error
+    assert events[-1].code == Code.SECRET_UNFIT and "ACCOUNT" in events[-1].error
     assert world.writes() == []
     everything = "\n".join(EVENTS.dump_json(event).decode() for event in events)
     assert json.dumps(password)[1:-1] not in everything

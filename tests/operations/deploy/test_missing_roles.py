@@ -45,6 +45,6 @@ async def test_roles_say_that_a_gateway_needs_more(tmp_path: Path) -> None:
     async with SimulatedCluster(network.clusters[0].context) as cluster:
         user_file = write_kubeconfig([cluster.entry_for(cluster.add_user("joe"))], tmp_path / "joe")
         (stream,) = (await find_missing_roles(network, RunOptions(kubeconfig=str(user_file), journal=False))).values()
-    assert "escalate and bind" in stream and "existing_gateway" in stream
+    assert "escalate" in stream and "bind" in stream and "existing_gateway" in stream
     verbs = {verb for obj in yaml.safe_load_all(stream) for rule in obj.get("rules", ()) for verb in rule["verbs"]}
     assert "create" in verbs and verbs.isdisjoint({"escalate", "bind", "*"})

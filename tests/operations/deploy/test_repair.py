@@ -19,6 +19,7 @@ from bevel_tui.plan.decide.repair_table import (
     hooks_of,
     to_forget,
 )
+from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import DIGEST, NETWORK
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef
@@ -185,7 +186,7 @@ async def test_each_repair_ends_with_a_deployed_release_and_its_hooks(
         assert mine == []
         foreign = found == "foreign"
         assert events[-1].exit_code == (2 if foreign else 1)
-        assert ("Nothing was changed" if foreign else "will not change") in events[-1].error
+        assert events[-1].code == Code.DESTRUCTIVE if foreign else action.cause in events[-1].error
         return
     assert events[-1].exit_code == 0, events[-1].error
     expected = ["uninstall"] if action.uninstall else []

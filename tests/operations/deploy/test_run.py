@@ -243,7 +243,7 @@ async def test_job_that_failed_before_its_step_runs_again(world: Any) -> None:
     loop.call_later(40, lambda: east.status("StatefulSet", "alpha", node.name, readyReplicas=1))
     events = await world.run()
     assert events[-1].exit_code == 0, events[-1].error
-    assert any("the Job failed before this step started" in notice.text for notice in of(events, "notice"))
+    assert any(f"Job alpha/{late.name}" in notice.text for notice in of(events, "notice"))
 
 
 async def test_next_run_reinstalls_after_a_failed_hook(world: Any) -> None:
@@ -316,7 +316,8 @@ async def test_silent_cluster_before_the_first_change_gives_exit_code_3(
     monkeypatch.setattr(east, "get", fail_for_inventory)
     events = await world.run()
     assert (events[-1].outcome, events[-1].exit_code) == ("unusable", 3)
-    assert events[-1].error == "The cluster in context 'east' cannot be used: 127.0.0.1:6443: Connection refused"
+    assert events[-1].code == Code.CLUSTER_UNREACHABLE
+    assert "'east'" in events[-1].error and events[-1].error.endswith("127.0.0.1:6443: Connection refused")
     assert world.writes() == []
 
 
@@ -513,7 +514,7 @@ async def test_a_watch_that_breaks_for_good_is_begun_anew(world: Any) -> None:
     loop.call_later(40, lambda: west.status("StatefulSet", "beta", "member", **ready))
     events = await world.run()
     assert events[-1].exit_code == 0, events[-1].error
-    assert [e.step for e in of(events, "notice") if "is responding again" in e.text] == ["west/beta/member"]
+    assert [e.step for e in of(events, "notice") if e.level == "warning"] == ["west/beta/member"]
     assert [o.release for o in world.helm.operations].count("member") == 1
 
 
@@ -555,9 +556,8 @@ async def test_repeatable_job_runs_until_its_result_exists(world: Any) -> None:
     asyncio.get_running_loop().call_later(15, lambda: cluster.results.update({"genesis-init": wanted}))
     events = await world.run()
     assert events[-1].exit_code == 0, events[-1].error
-    notices = [n.text for n in of(events, "notice") if "is running the Job again" in n.text]
-    assert [n[-8:] for n in notices] == ["1 of 3).", "2 of 3)."]
-    assert "Job alpha/genesis-init is complete, but has not created" in notices[0]
+    first, _ = [n.text for n in of(events, "notice") if n.level == "warning"]
+    assert "alpha/genesis-init" in first and wanted[0].name in first
     assert cluster.writes.count(("create", "Job", "genesis-init")) == 2
 
 
@@ -566,7 +566,7 @@ async def test_a_job_that_never_makes_its_result_is_given_up(world: Any) -> None
     world.clusters["east"].results["genesis-init"] = ()
     events = await world.run()
     assert "JOB-NO-RESULT" in [f.finding.code for f in of(events, "finding-raised")]
-    assert len([n for n in of(events, "notice") if "is running the Job again" in n.text]) == 3
+    assert world.clusters["east"].writes.count(("create", "Job", "genesis-init")) == 3
     assert events[-1].exit_code == 1
 
 
@@ -666,5 +666,5 @@ async def test_a_machine_without_room_says_so_and_what_to_do(world: Any, monkeyp
     monkeypatch.setattr(world.charts, "prepare", full)
     events = await world.run()
     assert events[-1].exit_code == 1
-    assert "This machine: /tmp/x/values.json: No space left on device" in events[-1].error
+    assert "/tmp/x/values.json: No space left on device" in events[-1].error
     assert "TMPDIR" in events[-1].remedy

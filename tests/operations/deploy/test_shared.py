@@ -123,7 +123,8 @@ def test_new_network_needs_its_own_domain_for_another_gateway() -> None:
     other_steps = tuple(replace(s, service=service) if isinstance(s, AddressStep) else s for s in plan.steps)
     with pytest.raises(BevelError) as caught:
         refuse_shared_domains(plan.steps, OtherNetworks(neighbours(other_steps, "first")))
-    assert caught.value.details[0] == "cluster east: east.example.test already resolves to the gateway of network first"
+    assert caught.value.code == Code.GATEWAY_SHARED
+    assert "east.example.test" in caught.value.details[0] and "network first" in caught.value.details[0]
 
 
 def test_release_uses_the_storage_class_of_another_network() -> None:

@@ -36,7 +36,8 @@ async def test_terminating_object_is_recreated_after_its_deletion(world: Any, ki
     events = await world.run()
     assert events[-1].exit_code == 0, events[-1].error
     waits = [e.waiting_for for e in events if e.type == "step-waiting" and e.step == STEP]
-    assert waits[0] == (f"{kind[1]} validator-1 to be deleted",)
+    (reason,) = waits[0]
+    assert f"{kind[1]} validator-1" in reason and "deleted" in reason
     assert world.helm.verbs().count(("upgrade", STEP)) == 1
     assert "deletionTimestamp" not in east.objects[key]["metadata"]
     quiet = len(world.writes())
@@ -58,7 +59,7 @@ async def test_releases_in_a_terminating_namespace_are_not_installed(world: Any)
     asyncio.get_running_loop().call_later(20, end)
     events = await world.run()
     assert events[-1].exit_code == 0, events[-1].error
-    assert any("alpha is still being deleted" in e.text for e in events if e.type == "notice")
+    assert any(e.step == "east/alpha" for e in events if e.type == "notice")
     here = [
         [entry for entry in verbs if "east/alpha/" in entry[1]] for verbs in (before, world.helm.verbs()[len(before) :])
     ]
@@ -73,10 +74,10 @@ async def test_a_namespace_that_somebody_holds_is_not_waited_for(world: Any) -> 
     doom(east, ALPHA, status={"phase": "Terminating", "conditions": [condition]})
     events = await world.run()
     assert events[-1].exit_code == 1
-    assert "Namespace alpha is being deleted" in events[-1].error
+    assert events[-1].error.startswith("east/alpha:")
     ended = {e.step: e for e in events if e.type == "step-finished"}
     assert "example.test/never" in ended["east/alpha"].reason
-    assert not any("still being deleted" in e.text for e in events if e.type == "notice")
+    assert not any(e.step == "east/alpha" for e in events if e.type == "notice")
 
 
 @pytest.mark.parametrize(

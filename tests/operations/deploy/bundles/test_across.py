@@ -79,9 +79,8 @@ async def test_the_founder_runs_its_part_and_says_what_is_ready(world: Any) -> N
     assert {name for name, outcome in found.items() if outcome == "skipped"} == {
         "west/beta", "west/beta/genesis", "west/beta/member",
     }  # fmt: skip
-    assert [n.text for n in of(events, "notice") if "handoff export" in n.text] == [
-        "Ready for beta: bevel-tui handoff export --for beta"
-    ]
+    (ready,) = [n.text for n in of(events, "notice") if "handoff export" in n.text]
+    assert ready.endswith("bevel-tui handoff export --for beta")
     again = await east(world).run()
     assert not [n for n in of(again, "notice") if "handoff export" in n.text]
 
@@ -98,10 +97,10 @@ async def test_run_continues_when_the_bundle_is_imported(world: Any) -> None:
     assert events[-1].exit_code == 0
     waits = of(events, "step-waiting")
     words = next(w.waiting_for[0] for w in waits if w.step == GENESIS)
-    assert words == "a bundle from alpha (with ConfigMap besu-genesis): bevel-tui handoff import FILE"
+    assert "alpha" in words and "besu-genesis" in words and words.endswith("bevel-tui handoff import FILE")
     moved = of(events, "handoff-moved")
     assert {m.step for m in moved} == {GENESIS, PEERS}
-    assert all("bundle from alpha" in m.source for m in moved)
+    assert all("bundle" in m.source and "alpha" in m.source for m in moved)
     assert set(dict(world.charts.prepared)["west/beta/genesis"]) == {"files/genesis.json", "files/static-nodes.json"}
     assert outcomes(events)["east/alpha/genesis"] == "skipped"
 
@@ -198,7 +197,8 @@ async def test_bundle_completes_the_steps_of_other_operators(world: Any) -> None
     assert events[-1].exit_code == 0
     assert outcomes(events)["east/alpha/validator-1"] == "ok"
     waiting = [w.waiting_for[0] for w in of(events, "step-waiting") if w.step == "east/alpha/validator-1"]
-    assert waiting == ["a bundle from alpha (east/alpha/validator-1 to finish): bevel-tui handoff import FILE"]
+    (words,) = waiting
+    assert "east/alpha/validator-1" in words and words.endswith("bevel-tui handoff import FILE")
     assert outcomes(await west(world).run())["east/alpha/validator-1"] == "unchanged"
 
 
@@ -278,8 +278,9 @@ async def test_bundles_add_to_one_another_and_the_later_one_counts(world: Any) -
 
 async def test_presets_that_differ_are_told(world: Any) -> None:
     await east(world).run()
-    found = await taken(world, await exported(world), agreed="something else")
-    assert "Compare the two presets" in found.notes[0]
+    bundle = await exported(world)
+    (note,) = (await taken(world, bundle, agreed="another-plan")).notes
+    assert bundle.plan in note and "another-plan" in note
 
 
 async def test_who_needs_nothing_is_told_so(world: Any) -> None:

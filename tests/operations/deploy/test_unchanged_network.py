@@ -1,0 +1,47 @@
+"""What the commands spend on a network that is as its preset says."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.operations.deploy.commands import bevel_tui
+
+PRESET = "besu-haproxy"
+#: the program, with a line for each plan that it builds
+COUNTING_PROGRAM = """
+import sys
+from bevel_tui.launch import main
+from bevel_tui.plan import build
+
+def make_plan(make=build.Plan, **fields):
+    print("plan-built", file=sys.stderr)
+    return make(**fields)
+
+build.Plan = make_plan
+main()
+"""
+
+
+@pytest.mark.sandbox
+@pytest.mark.timeout(300)
+async def test_commands_build_one_plan_and_import_no_installer(tmp_path: Path) -> None:
+    specs = [ClusterSpec(cluster.context) for cluster in api.load(PRESET).clusters]
+    async with serve(specs, speed=25.0, state_dir=tmp_path / "state") as running:
+        code, output, _ = await bevel_tui(running, "deploy", PRESET)
+        assert code == 0, output
+        for words in (("deploy", PRESET, "--yes"), ("status", PRESET)):
+            line = (sys.executable, "-X", "importtime", "-c", COUNTING_PROGRAM, *words)
+            process = await asyncio.create_subprocess_exec(*line, "--kubeconfig", running.kubeconfig, stderr=-1)
+            errors = (await process.communicate())[1].decode()
+            assert process.returncode == 0
+            assert errors.splitlines().count("plan-built") == 1
+            assert "plan.decide.decide" in errors
+            assert not [
+                name for name in ("install.release_step", "admission.review", "remove.destroy") if name in errors
+            ]
