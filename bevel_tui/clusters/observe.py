@@ -11,6 +11,7 @@ import contextlib
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
+from itertools import chain
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -29,18 +30,21 @@ from bevel_tui.plan.decide.final_plan import plan_recorded
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.running.running import NotObserved, ObjectList, OneObject, Question, Running
 from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.tasks import gather_or_stop
+from bevel_tui.tasks import gather_or_stop, run_tasks
 
 T = TypeVar("T")
-#: what the checks at the end of a deployment read in each namespace
-_CHECKED_KINDS = (
-    ("v1", "Pod"),
-    ("apps/v1", "Deployment"),
-    ("discovery.k8s.io/v1", "EndpointSlice"),
-    ("networking.k8s.io/v1", "Ingress"),
-)
+#: what the rules and the checks of a deployment read in nearly every namespace, by API version
+_LIKELY_KINDS = {
+    "v1": ("ConfigMap", "Pod", "Service", "ServiceAccount"),
+    "apps/v1": ("Deployment",),
+    "batch/v1": ("Job",),
+    "discovery.k8s.io/v1": ("EndpointSlice",),
+    "networking.k8s.io/v1": ("Ingress",),
+    "rbac.authorization.k8s.io/v1": ("Role", "RoleBinding"),
+}
 
 
 async def observe(
@@ -49,7 +53,7 @@ async def observe(
     """Return all that `decide` needs for this command. `readers` answer the questions that are not about Kubernetes."""
     running = begin_observation(network, clusters)
     first_round = read_answers(list_first_questions(network, clusters, command), running, clusters, {})
-    running, _ = await gather_or_stop(first_round, _read_ahead(network, running, clusters, command))
+    _, running = await gather_or_stop(_read_ahead(network, running, clusters, command), first_round)
     rules: Callable[[Running], object] = partial(decide, network, command=command)
     while True:
         try:
@@ -66,27 +70,34 @@ async def observe(
 async def _read_ahead(
     network: Network, running: Running, clusters: Mapping[str, ConnectedCluster], command: Command
 ) -> None:
-    """Ask at once what a deployment would ask one round after the other.
+    """Ask at once what a deployment would ask one round after the other: first by the preset, then by the recorded plan.
 
-    Only the clients keep these answers, so a rule still gets nothing that it has not asked for.
+    Only the clients keep these answers, so a rule still gets nothing that it has not asked for. This begins before the first
+    round, so that records which a client remembers do not wait for that round's list of ConfigMaps.
     """
     is_remembered = all(is_remembering(access.client) for access in clusters.values())
     if not command.goal.runs_preset or command.scope == "plan" or not is_remembered:
         return
-    with contextlib.suppress(BevelError):  # `decide` raises it
-        plan = await evaluate(partial(plan_recorded, network, command), running, clusters)
-        questions: list[Question[Any]] = [OneObject(name, lease_ref(network.name)) for name in clusters]
-        for step in select_releases(plan.steps):
-            if step.managed and step.cluster in clusters:
-                questions += _list_release_questions(step)
-        await read_answers(questions, running, clusters, {})
+    likely: list[Question[Any]] = [OneObject(name, lease_ref(network.name)) for name in clusters]
+    for organization in running.select_own(network):
+        likely += _list_likely_questions(organization.cluster, namespace_of(network, organization))
+    async with run_tasks(read_answers(likely, running, clusters, {})) as (reading,):
+        with contextlib.suppress(BevelError):  # `decide` raises it
+            plan = await evaluate(partial(plan_recorded, network, command), running, clusters)
+            steps = filter(running.is_own, select_releases(plan.steps))
+            await read_answers(chain.from_iterable(map(_list_release_questions, steps)), running, clusters, {})
+        await reading
+
+
+def _list_likely_questions(cluster: str, namespace: str) -> Iterator[Question[Any]]:
+    yield ObjectList(cluster, "v1", "Node")
+    yield from list_namespace_questions(cluster, namespace)
+    for api_version, kinds in _LIKELY_KINDS.items():
+        yield from (ObjectList(cluster, api_version, kind, namespace) for kind in kinds)
 
 
 def _list_release_questions(step: ReleaseStep) -> Iterator[Question[Any]]:
-    yield ObjectList(step.cluster, "v1", "Node")
-    yield from list_namespace_questions(step.cluster, str(step.namespace))
-    for api_version, kind in _CHECKED_KINDS:
-        yield ObjectList(step.cluster, api_version, kind, step.namespace)
+    yield from _list_likely_questions(step.cluster, str(step.namespace))
     for ref in (ref for ref in list_rendered(step, with_hooks=False) if ref.kind != "Secret"):
         listed = ObjectList(step.cluster, ref.api_version, ref.kind, ref.namespace)
         yield listed if ref.namespace else OneObject(step.cluster, ref)
