@@ -63,9 +63,8 @@ def must_be_served(response: Response, target: Target, phases: dict[str, float])
     adds a header to answers from a backend.
     """
     if response.status == 404 and "x-envoy-upstream-service-time" not in response.headers:
-        problem = f"the request for {target.host} gets HTTP 404" + (
-            f": {response.first_line}" if response.first_line else ""
-        )
+        body = f": {response.first_line}" if response.first_line else ""
+        problem = f"the request for {target.host} gets HTTP 404{body}"
         raise ProbeError("route", problem, evidence=quote_response(response, target), phases=phases)
     if response.status in (502, 503, 504) and not as_json(response):
         problem = (

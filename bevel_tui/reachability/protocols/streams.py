@@ -13,7 +13,7 @@ from typing import Literal
 
 from bevel_tui.reachability.protocols.dialer import Dialer
 
-#: kinds of failure. `closed`: closed after it was accepted; `route`: the gateway does not know the host; `backend`:
+#: kinds of failure. `closed`: closed after it was accepted; `route`: the answer is HTTP 404; `backend`:
 #: the route has no backend; `answer`: an unexpected answer, or the component reports a problem; `no-peers`, `halted`:
 #: a node without peers, a chain without new blocks; `unlisted`: a network map without some of the nodes
 FailureKind = Literal[

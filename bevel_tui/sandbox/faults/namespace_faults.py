@@ -113,7 +113,6 @@ async def pod_security(site: Site, server: SimulatedCluster | None, target: str)
 async def security_constraint(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Enforce OpenShift's default constraint: a pod may run as any user only if a binding allows its ServiceAccount
     the constraint anyuid [openshift: apiserver-library-go, securitycontextconstraints/sccadmission]."""
-
     if server is None:
         raise ValueError("only simulated API servers refuse what real ones would allow")
     role, store = "system:openshift:scc:anyuid", server.store
@@ -151,7 +150,6 @@ async def create_refused(site: Site, server: SimulatedCluster | None, target: st
 
 def _refuse_pods(server: SimulatedCluster | None, target: str, code: int, reason: str, message: str) -> Heal:
     """Refuse all new pods in the matching namespaces."""
-
     if server is None:
         raise ValueError("only simulated API servers refuse what real ones would allow")
 
