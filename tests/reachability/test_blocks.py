@@ -61,13 +61,16 @@ async def test_an_idle_goquorum_chain_needs_no_new_block() -> None:
 async def test_a_chain_with_a_validator_down_is_waited_for() -> None:
     """A block comes 30 s after the one before: a round of 20 s fails first."""
     network = besu()
+    started = time.time()
     async with chain(-12, -2, 28) as ask:
         assert re.findall(r"\d+", await ask(idle_period(network.platform), longest_pause(network))) == ["2", "3"]
+        assert time.time() - started >= 28, "3 is the new block, not the age of block 2"
 
 
 async def test_recent_block_passes_the_check_without_a_wait() -> None:
     async with chain(*range(-61, 0, 5), 30) as ask:
-        assert re.findall(r"\d+", await ask(5, 30))[0] == "13"
+        number, age = re.findall(r"\d+", await ask(5, 30))
+        assert number == "13" and int(age) <= 5, "after a wait, the second number would be block 14"
 
 
 @pytest.mark.parametrize("network", [besu(), quorum()], ids=["besu", "quorum"])

@@ -374,7 +374,8 @@ async def test_unreadable_ca_certificate_does_not_disable_verification(world):
     assert failed(results) == {("tls-handshake", f"{PEER.host}:443")}
     assert of(results, "tls-handshake").code == "tls-trust" and "cacert" in of(results, "tls-handshake").summary
     world.trust = {"peer": "no certificate"}
-    assert of(await world.check(PEER), "tls-handshake").code == "tls-trust"
+    unusable = of(await world.check(PEER), "tls-handshake")
+    assert unusable.code == "tls-trust" and "PEM" in unusable.summary
 
 
 async def test_a_route_without_a_backend(world):

@@ -61,7 +61,7 @@ async def test_managers_that_do_not_know_each_other_are_named(tmp_path: Path, mo
         await run.run(seconds=300.0)
         line = (await check(run, transaction=True))[None]
         assert line.status == "ok", line.summary
-        assert "store" in line.summary
+        assert re.findall(r"supplychain|carrier|store", line.summary)[-3:] == ["supplychain", "carrier", "store"]
 
         # the manager of a recipient has stopped
         await scale(run, "west", "tessera-member-carrier-0", 0, "carrier-quo")
