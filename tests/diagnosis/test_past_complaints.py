@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.diagnosis.causes.past_complaints import find_past_lines
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.snapshot_file import load
 
 VALIDATOR = "beta-bes/besu-node-validator-beta-1-0/validator-beta-1-besu"
@@ -78,3 +79,14 @@ def test_warning_about_the_access_explains_nothing(access):
     diagnosis = diagnose(replace(snapshot, clusters=tuple(clusters)))
     warnings = [root for root in diagnosis.roots if root.kind == "Cluster"]
     assert [(root.severity, diagnosis.consequences(root)) for root in warnings] == [("warning", ())] * 2
+
+
+@pytest.mark.parametrize("is_in_cluster", [True, False])
+def test_blocks_only_outdate_system_logs_of_their_clusters(is_in_cluster):
+    snapshot = read("besu-damaged-database")
+    cluster = snapshot.clusters[0]
+    line = f"{datetime.fromtimestamp(cluster.now - 1000, UTC):%H:%M:%S} ERROR odd-state"
+    objects = {"Pod": ({"metadata": {"namespace": "kube-system", "name": "dns"}},)}
+    name = cluster.cluster if is_in_cluster else "other"
+    system = ClusterSnapshot(name, cluster.now, objects, {"kube-system/dns/dns": (line,)})
+    assert find_past_lines(snapshot, system) == ({("kube-system/dns", line)} if is_in_cluster else set())

@@ -30,15 +30,16 @@ _NO_PEERS = LazyRegex(r"\b0 peers\b")
 
 
 def find_past_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozenset[tuple[str, str]]:
-    """The lines that pods of networks have logged before their last proof, each after the name of its pod."""
+    """The lines that pods of networks have logged before their last proof, each after ``namespace/pod``."""
     past_lines: set[tuple[str, str]] = set()
     for key, log in cluster.logs.items():
         namespace, name, _ = key.split("/")
         pod = cluster.find("Pod", namespace, name)
         for network in snapshot.networks:
-            if pod and namespace in {"kube-system", *network.namespaces.get(cluster.cluster, ())}:
+            is_shared = namespace == "kube-system" and cluster.cluster in network.clusters
+            if pod and (is_shared or namespace in network.namespaces.get(cluster.cluster, ())):
                 lines = _list_disproved_lines(judge_health(snapshot, network), cluster, pod, log)
-                past_lines.update((name, line) for line in lines)
+                past_lines.update((f"{namespace}/{name}", line) for line in lines)
                 break
     return frozenset(past_lines)
 

@@ -299,10 +299,9 @@ def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
 def _can_explain(needs: DependencyGraph, candidate: Finding, finding: Finding) -> bool:
     """Whether a problem of another object can be the cause. Between two ledgers the cause must have a lower or equal
     layer. A wrong genesis block only affects its own node."""
+    # everything depends on its cluster, but a warning about this machine's access breaks nothing there
     if candidate.severity != "error" and BY_CODE[candidate.code].group == "access":
-        return (
-            False  # everything depends on its cluster, but a warning about this machine's access breaks nothing there
-        )
+        return False
     if {candidate.kind, finding.kind} == {"Ledger"}:
         return rank_as_cause(candidate.code) <= rank_as_cause(finding.code) and candidate.code != "LEDGER-GENESIS"
     if candidate.facts.is_guess and _rules_out_guesses(needs.snapshot, finding):

@@ -226,7 +226,7 @@ _NOTICE = LazyRegex(
     r"global server state file|missing timeouts for|While not properly invalid|Proxy \S+ stopped|Former worker|going DOWN for maintenance|"  # HAProxy
     r"Neither --kubeconfig nor --master|watch of \S+ ended with|warnings\.go:\d+\] .* is deprecated|"  # client-go
     r"No files matching import glob|no_db_file\} for _replicator|-{20}$|"  # CoreDNS; CouchDB; rulers
-    r"Scout: could not post report|/telemetry\.polkadot\.io/"
+    r"Scout: could not post report|/telemetry\.polkadot\.io/"  # telemetry
 )
 #: what every healthy Besu node logs. Unlike a notice, it is no hint either when nothing else explains a problem
 _ROUTINE = LazyRegex(

@@ -77,17 +77,16 @@ _SIGNALS = {
 
 def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-CRASH, POD-INIT, POD-OOM and POD-START."""
+    # init containers may wait for keys or certificates that are still to be created
+    waiting_namespaces = {ref.namespace for ref in pending if ref.kind in {"Secret", "ConfigMap"}}
     for pod in snapshot.of("Pod"):
         for finding in _report_pod(snapshot, pod, TRIES):
-            # init containers may wait for keys or certificates that are still to be created
-            may_wait = any(ref.namespace == pod.namespace and ref.kind in {"Secret", "ConfigMap"} for ref in pending)
-            yield (
-                finding.model_copy(update={"severity": "info"}) if may_wait and finding.code == "POD-INIT" else finding
-            )
+            may_wait = finding.code == "POD-INIT" and pod.namespace in waiting_namespaces
+            yield finding.model_copy(update={"severity": "info"}) if may_wait else finding
 
 
 def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report the same at the first failure of a node without which its ledger has stopped. Nothing waits for others then."""
+    """Report a failing container at its first failure, if the ledger has stopped without its node. Nothing waits for others then."""
     for state in (state for network in snapshot.networks for state in judge_health(snapshot, network).culprits):
         cluster = snapshot.cluster(state.cluster)
         if cluster is None or state.pod:  # a pod that has been ready since its last failure has another problem

@@ -266,12 +266,14 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
             continue
         if release := find_deployed(cluster, step):
             yield _report_deleted_of_release(network.name, release, *deleted)
-        elif step.kind == "secret" and (step.namespace, "deployed") in {
-            (r.namespace, r.status) for r in cluster.releases
-        }:
+        elif step.kind == "secret" and _has_deployed_release(cluster, step.namespace):
             for item in deleted:
                 cause = f"{item.kind} {item.name} is missing, although releases in its namespace are installed."
                 yield item.report("HELM-GONE", cause, _RECREATE, command=bevel_tui_command(network.name))
+
+
+def _has_deployed_release(cluster: ClusterSnapshot, namespace: str | None) -> bool:
+    return any((release.namespace, release.status) == (namespace, "deployed") for release in cluster.releases)
 
 
 def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[ClusterItem]:
@@ -308,12 +310,10 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
             continue
         has_keys = step.organization in with_keys(snapshot, network.name)
         creator = _find_creator(cluster, step, has_keys=has_keys)
+        if creator is None:
+            continue
         for result in missing:
-            if (
-                creator
-                and (network.name, result) not in reported
-                and (creator.kind == "Job" or result.kind == "Secret")
-            ):
+            if (network.name, result) not in reported and (creator.kind == "Job" or result.kind == "Secret"):
                 reported.add((network.name, result))
                 yield _report_missing_result(step, creator, result, has_keys=has_keys)
                 break

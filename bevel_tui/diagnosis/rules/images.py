@@ -93,6 +93,7 @@ def _pull_finding(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
         explanation = _explain_login(snapshot, pod, explanation, message)
         paraphrase = "" if _find_missing_pull_secrets(snapshot, pod) else paraphrase  # only the whole cause names them
     waited = age(snapshot, pod.condition("PodScheduled").changed_at)
+    # a back-off means that a retry has failed, too
     has_retried = container.waiting.reason == "ImagePullBackOff" or any(event.number("count") > 1 for event in events)
     return locate(snapshot, "Pod", pod).report(
         explanation.code,

@@ -111,11 +111,11 @@ def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
 
 
 def report_complaints(snapshot: ClusterSnapshot, past_lines: Container[tuple[str, str]]) -> Iterator[Finding]:
-    """Report POD-LOG for the other warnings and errors of these pods. `diagnose` only uses it as a cause."""
+    """Report POD-LOG for the unknown warnings and errors of ready pods, except `past_lines`. `diagnose` only uses it as a cause."""
     for pod, logs in _read_ready_pods(snapshot):
         complaints = {}
         for container, (log, known) in logs.items():
-            new_lines = [line for line in log if (pod.name, line) not in past_lines]
+            new_lines = [line for line in log if (f"{pod.namespace}/{pod.name}", line) not in past_lines]
             if not known and (lasting_complaints := _list_lasting_complaints(new_lines, snapshot.now)):
                 complaints[container] = lasting_complaints
         if complaints:

@@ -109,6 +109,7 @@ def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Wor
         "Scale up the workload, or deploy again.",
         command=item.kubectl("scale", "--replicas=1"),
         evidence=[f"changed with {change.by} {change.when}" for change in changes if change.by],
+        # a tool such as Fabric's CLI has no Service and may rest
         severity=None if service or kind == "StatefulSet" else "warning",
     )
 
