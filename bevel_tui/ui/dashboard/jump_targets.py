@@ -1,4 +1,4 @@
-"""The places of a dashboard that `:` offers: its tabs, clusters, organizations, findings and objects."""
+"""The places of a dashboard that `:` offers: organizations, findings, objects, and a table for each kind of object."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Questions that are answered with one key or click, or with a few typed answers. Esc never changes anything."""
+"""Questions that are answered with one key or click, or with a few typed answers. Esc never changes anything.
+
+All dialogs name their keys in their border with `link_keys`.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.views.problems import format_error
 
 Result = TypeVar("Result")
-_NAMES = {"escape": "esc", "pagedown": "page down"}
+_KEY_NAMES = {"escape": "esc", "pagedown": "page down"}
 _Until = Callable[[], Awaitable[object]]
 
 
@@ -243,7 +246,7 @@ def ask_consent(title: str, text: str | Content, names: Sequence[str], *, verb: 
 def link_keys(*keys: tuple[str, str]) -> Content:
     """A line for a border, from pairs of a key and what it does. A click works like the key, so no dialog needs the keyboard."""
     return Content("   ").join(
-        Content.assemble((_NAMES.get(key, key), "bold $primary"), (f" {action}", "$foreground")).stylize(
+        Content.assemble((_KEY_NAMES.get(key, key), "bold $primary"), (f" {action}", "$foreground")).stylize(
             Style.from_meta({"@click": f"app.press_key({key!r})"})
         )
         for key, action in keys
