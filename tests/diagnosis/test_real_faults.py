@@ -111,8 +111,8 @@ def test_failed_requests_are_reported_with_the_nodes_error():
 
 def test_orderers_that_keep_their_last_figures_are_named():
     snapshot = load(REAL / "fabric-removed-orderers.json.gz")
-    roots = [(root.code, root.name) for root in diagnose(snapshot).roots]
-    assert roots == [("LEDGER-CHANNEL", "orderer2"), ("LEDGER-CHANNEL", "orderer3")]
+    roots = [(root.code, root.name, root.command) for root in diagnose(snapshot).roots]
+    assert roots == [("LEDGER-CHANNEL", "orderer2", None), ("LEDGER-CHANNEL", "orderer3", None)]
     idle = replace(snapshot, answers=tuple(replace(answer, requests=()) for answer in snapshot.answers))
     assert judge_health(idle, idle.networks[0]).answer == "unknown"
 

@@ -42,12 +42,13 @@ _OVERLOAD = "Check whether a client overloads the node, and whether the pod lack
 _STRANGERS = (
     "Somebody has added these voters. Ask their owner to start them: without a quorum, no vote can remove them."
 )
+_REMOVED = "Read its log. If somebody has removed the channel there, join it again with `osnadmin channel join`: a deployment does not."
 _RESTORE_KEY = "The ledger does not list the node's key. Restore its Secret from a backup, and restart its pod."
 #: by link: the code, the remedy, and the command of bevel-tui
 _LINKS = {
     "requests": ("LEDGER-REQUESTS", "Read the node's log for the error. This command sends a transaction:", "check --transaction"),
     "chaincode": ("LEDGER-REQUESTS", f"{CHECK_CHAINCODE} This command asks each chaincode:", "check"),
-    "channel": ("LEDGER-CHANNEL", "The node has lost its volume, was removed, or has failed to join. A deployment lets it join again:", "deploy"),
+    "channel": ("LEDGER-CHANNEL", "The node has lost its volume, or its join has failed. A deployment lets it join again:", "deploy"),
     "vote": ("LEDGER-VOTE", f"{_RESTORE_KEY} This command shows what a deployment would do:", "plan --diff"),
     "blocks": ("LEDGER-BEHIND", f"Check whether its pod can connect to the nodes that make the blocks. {_TEST}", "check"),
     "download": ("LEDGER-BEHIND", "Wait until it has caught up. If its height stays, read its log.", ""),
@@ -160,6 +161,8 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     clause = broken.reason if code == "LEDGER-REQUESTS" else f"Node {broken.reason}"
     if broken.is_refusal or broken.step in {"ordering", "commit"}:
         remedy, words = _STEP_REMEDIES.get(broken.step, (remedy, words))
+    elif broken.link == "channel" and state.find_figures(broken.channels[0]):  # it still has its last figures
+        remedy, words = _REMOVED, ""
     if others := [link.state for link in health.list_alike(broken)[1:]]:
         clause += f", and at {name_nodes(others)}"
     if error := _find_request_error(snapshot, broken):
