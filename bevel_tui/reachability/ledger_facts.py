@@ -66,7 +66,7 @@ def read_facts(facts: Mapping[str, str], node: LedgerFigures = UNNAMED) -> list[
     hashes = {int(number): block for number, block in (entry.split(":") for entry in facts.get(_RECENT, "").split())}
     reading = replace(
         node,
-        height=int(facts["block"]) if "block" in facts else max(hashes, default=node.height),
+        height=max(hashes, default=int(facts["block"]) if "block" in facts else node.height),
         peers=int(facts["peer-count"]) if "peer-count" in facts else node.peers,
         genesis=facts.get("genesis"),
         hashes=hashes,

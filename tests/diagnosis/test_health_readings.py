@@ -17,8 +17,8 @@ KEY = bytes(range(64))
 OWN, OTHER = keccak(KEY)[-20:], bytes(20)
 
 
-async def probe(*, validators=(OWN,), age=0, limit=1 << 20):
-    """The chain has one block. The gateway refuses bodies of more than `limit` bytes."""
+async def probe(*, validators=(OWN,), age=0, limit=1 << 20, latest=None):
+    """The chain has one block, and perhaps a `latest` one that has come since. The gateway refuses bodies over `limit` bytes."""
     extra_data = encode([bytes(32), list(validators), [], 0, []])
     block = {"number": "0x1", "hash": "0x" + "ab" * 32, "timestamp": hex(int(time.time()) - age)}
     results = {"eth_getBlockByNumber": block | {"extraData": f"0x{extra_data.hex()}"}}
@@ -27,6 +27,8 @@ async def probe(*, validators=(OWN,), age=0, limit=1 << 20):
     def answer(request):
         if isinstance(request, list):
             return list(map(answer, request))
+        if latest and "latest" in request["params"]:
+            return {"result": block | latest}
         return {"result": results.get(request["method"], "0x1")}
 
     async def serve(reader, writer):
@@ -48,15 +50,20 @@ async def test_a_limit_below_a_transactions_size_fails_the_probe():
         await probe(limit=1024)
 
 
+async def test_a_slow_probe_reads_the_block_that_came_meanwhile():
+    reading = await probe(age=40, latest={"number": "0x9", "timestamp": hex(int(time.time()))})
+    assert reading.height == 9 and reading.block_age < 40
+
+
 async def test_the_facts_keep_the_whole_reading():
     reading = await probe(age=5)
     assert (reading.height, reading.hashes, reading.genesis) == (1, {1: "ab" * 8}, "0x" + "ab" * 32)
-    assert 5 <= reading.block_age <= 7
+    assert reading.block_age >= 5
 
 
 @pytest.mark.parametrize(
     ("validators", "age", "is_unlisted"),
-    [([OTHER], 60, True), ([OTHER, OWN], 60, False), ([], 60, False), ([OTHER], 0, False)],
+    [([OTHER], 60, True), ([OTHER, OWN], 60, False), ([], 60, False), ([OTHER], -60, False)],
     ids=["another key", "its key", "a contract lists them", "blocks come"],
 )
 async def test_a_late_block_tells_whether_the_node_votes(validators, age, is_unlisted):

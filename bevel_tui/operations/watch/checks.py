@@ -213,10 +213,10 @@ def _needs_no_block(health: Health) -> bool:
 
 def _has_current_nodes(health: Health) -> bool:
     """Whether every node has told its own state, and none is alone or lacks blocks."""
-    for channel in health.channels.values():
-        for peer in channel.peers:
-            if (peer.peers == 0 and not channel.name) or channel.count_missing_blocks(peer) > 1:
-                return False
+    for figures in (figures for state in health.nodes for figures in state.figures):
+        is_alone = figures.peers == 0 and not figures.channel
+        if is_alone or health.channels[figures.channel].count_missing_blocks(figures) > 1:
+            return False
     return health.answer == "yes" and not health.reason and all(state.has_answered for state in health.nodes)
 
 

@@ -188,9 +188,10 @@ def list_recent_numbers(newest: int) -> list[int]:
 
 async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
     """Request several blocks at once, for the facts that `ledger_comparison` compares."""
+    # after a slow request, the age of block `newest` would look like a standstill
+    tags = enumerate([*map(hex, list_recent_numbers(newest)), "latest"])
     requests = [
-        {"jsonrpc": "2.0", "id": number, "method": "eth_getBlockByNumber", "params": [hex(number), False]}
-        for number in list_recent_numbers(newest)
+        {"jsonrpc": "2.0", "id": i, "method": "eth_getBlockByNumber", "params": [tag, False]} for i, tag in tags
     ]
     response = await http(*node, {}, method="POST", headers=_JSON, body=json.dumps(requests).encode())
     current_time, answers = time.time(), json.loads(response.body)
@@ -200,7 +201,8 @@ async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
     times = sorted(int(block["timestamp"], 16) for number, block in blocks.items() if number > newest - _NEWEST)
     age, hashes = current_time - max(times), {number: block["hash"][2:18] for number, block in blocks.items()}
     interval = max((late - early for early, late in pairwise(times)), default=0)
-    is_unlisted = age > LATENESS and await _is_unlisted(node, blocks[max(blocks)].get("extraData", ""))
+    # a chain that keeps its pace needs neither this request nor its libraries
+    is_unlisted = age > interval + LATENESS and await _is_unlisted(node, blocks[max(blocks)].get("extraData", ""))
     reading = replace(UNNAMED, hashes=hashes, block_age=age, longest_interval=interval, is_unlisted=is_unlisted)
     return write_chain_facts(reading)
 
