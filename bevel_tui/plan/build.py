@@ -6,8 +6,10 @@ missing steps, and a check for each cluster. It reads no kubeconfig and resolves
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+
+from pydantic import BaseModel
 
 from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.gateways import external_dns
@@ -38,6 +40,7 @@ from bevel_tui.platforms.common.vault_binding import omit_vault_bindings
 from bevel_tui.platforms.common.versions import version_facts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.preset_problem import PresetProblem, error, format_path
 from bevel_tui.records.steps import CheckStep, Endpoint, HandoffStep, ReleaseStep, Step
 
@@ -56,7 +59,7 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
     if past is not None:
         applied, founding = resolve_exposure(past.applied, past), resolve_exposure(past.founding, past)
         past = replace(past, applied=applied, founding=founding)
-    notes = check_rules(network)
+    notes = _check_rules(network)
     record = platform(network.platform.type)
     placed_network, network = network, without_placement(network)
     with_leaving = placed_network if past is None else past.add_leaving(placed_network)
@@ -100,7 +103,29 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
     )
 
 
-def check_rules(network: Network) -> tuple[str, ...]:
+def refuse_invalid_preset(preset: Network, planner: Callable[[Network, None], Plan] = build) -> None:
+    """Raise the BevelError(PRESET_INVALID) that `build` would raise, without the cost of a plan where that is possible.
+
+    Only a plan shows whether `env` or `values` override what bevel-tui relies on.
+    """
+    sections = (vars(section) for section in list_sections(preset) if not isinstance(section, SecretRef))
+    if any(fields.get("env") or fields.get("values") for fields in sections):
+        planner(preset, None)
+    else:
+        _check_rules(resolve_network(preset, None))
+
+
+def list_sections(settings: object) -> Iterator[BaseModel]:
+    """Yield a preset and all models in it, at any depth."""
+    if isinstance(settings, BaseModel):
+        yield settings
+        settings = vars(settings)
+    if isinstance(settings, Mapping | list | tuple):
+        for part in settings.values() if isinstance(settings, Mapping) else settings:
+            yield from list_sections(part)
+
+
+def _check_rules(network: Network) -> tuple[str, ...]:
     """Return the warnings about a resolved network. Raises BevelError(PRESET_INVALID) for its errors."""
     rule_problems = rules.problems(network)
     errors = [problem for problem in rule_problems if rules.is_refusal(problem)]

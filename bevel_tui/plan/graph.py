@@ -54,7 +54,6 @@ def dependants_of(table: Mapping[str, Step]) -> dict[str, list[str]]:
 def sort_steps(steps: Iterable[Step], rank: Rank = _BY_ID) -> tuple[Step, ...]:
     """Return the steps in an order in which each follows all steps that it needs. Steps with a lower rank come first.
 
-
     Raises PlanError for a cycle (and names it), a duplicate id, or a need that refers to no step.
     """
     table = index_steps(steps)
@@ -132,6 +131,10 @@ class Plan:
         return {step.id: step for step in self.steps}
 
     @cached_property
+    def _dependants(self) -> dict[str, list[str]]:
+        return dependants_of(self._table)
+
+    @cached_property
     def _critical_path(self) -> tuple[str, ...]:
         return longest_path(self.steps)
 
@@ -146,7 +149,7 @@ class Plan:
 
     def dependants(self, name: str) -> tuple[str, ...]:
         """Return the ids of the steps that directly need this step, sorted. Raises KeyError."""
-        return tuple(sorted(dependants_of(self._table)[name]))
+        return tuple(sorted(self._dependants[name]))
 
     def critical_path(self) -> tuple[str, ...]:
         """Return the ids along the path with the longest estimated time, first to last."""

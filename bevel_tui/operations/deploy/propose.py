@@ -14,11 +14,10 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.clusters.state import lease
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.plan_readers import list_readers
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
-from bevel_tui.plan.build import check_rules
+from bevel_tui.plan.build import refuse_invalid_preset
 from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.network_state import describe_as_checks
@@ -51,7 +50,7 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
 def list_used_clusters(network: Network, command: Command) -> set[str]:
     """Return the clusters that a command connects to. Raises BevelError(PRESET_INVALID) before any of them is asked."""
     if command.plan is None:
-        check_rules(resolve_network(network, None))
+        refuse_invalid_preset(network, command.planner)
         names = list_own_clusters(network)
     else:
         names = {cluster for step in command.plan.steps if step.managed for cluster in acting_in(step)}

@@ -10,8 +10,7 @@ import time
 from collections.abc import AsyncIterator, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
-
-from pydantic import BaseModel
+from urllib.parse import quote
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.child_process import read_pid_namespace, scratch_prefix
@@ -19,14 +18,18 @@ from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, Verb
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets, find_problem
+from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets, read_secret
 from bevel_tui.clusters.state.received_bundles import Inbox
+from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
+from bevel_tui.plan.build import list_sections
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import awaited_steps
+from bevel_tui.platforms.common.release_steps import secret_reference
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
 
@@ -58,13 +61,13 @@ def describe_operation(verb: Verb, step: ReleaseStep, access: ConnectedCluster) 
     )
 
 
-def has_unset_secrets(settings: object) -> bool:
-    """Whether a preset, or a part of it, refers to a secret without a value. Only its plan tells whether a step needs it."""
-    if isinstance(settings, SecretRef):
-        return find_problem(settings.env, settings.file) is not None
-    if isinstance(settings, BaseModel | Mapping):
-        settings = list(dict(settings).values())
-    return isinstance(settings, list | tuple) and any(map(has_unset_secrets, settings))
+def has_doubtful_secrets(preset: Network) -> bool:
+    """Whether a secret of a preset is unset, or has special characters. Only its plan tells whether a step minds that."""
+    try:
+        values = [read_secret(secret_reference(ref)) for ref in list_sections(preset) if isinstance(ref, SecretRef)]
+    except BevelError:
+        return True
+    return any(not value.isascii() or quote(value, safe="") != value for value in values)
 
 
 def resolve_secrets(plan: Plan) -> Secrets:

@@ -167,11 +167,6 @@ class _DeployedRelease:
         return release if self.followed.items() <= _list_chart_files(release).items() else None
 
 
-def _is_permanent(proposal: Proposal, step: ReleaseStep, installed: Record) -> bool:
-    """Whether a release is never upgraded after its Job has run, regardless of the plan."""
-    return step.once and installed.network == proposal.shared.owner(step, proposal.plan.network_name)
-
-
 def _select_templates(files: Mapping[str, bytes], pin: PinnedChart) -> dict[str, bytes]:
     return {path: files[path] for path in files.keys() - pin.changed_templates if path.startswith("templates/")}
 
