@@ -14,8 +14,10 @@ from bevel_tui.platforms.fabric.health import probes as components
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.steps import Endpoint
 
 HOST = "peer0.east.test"
+ENDPOINT = Endpoint("peer0/grpc", "east", "east", "peer0", HOST, 443, "tls", "fabric-grpc", "peer0.east:7051")
 
 
 @contextlib.contextmanager
@@ -45,7 +47,7 @@ def serving(organization_ca, answer: bytes | grpc.StatusCode | None) -> Iterator
 async def ask(organization_ca, port: int, patience: float = 30.0) -> ProbeResult:
     dialer = Dialer({"192.0.2.10:443": f"127.0.0.1:{port}"})
     target = Target(HOST, 443, "192.0.2.10", dialer, patience)
-    return await components.fabric_grpc(target, Trust(organization_ca.cert_pem.bytes().decode()))
+    return await components.probe_grpc(ENDPOINT, target, Trust(organization_ca.cert_pem.bytes().decode()))
 
 
 @pytest.mark.parametrize(
