@@ -6,6 +6,7 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.operations.watch.checks import _needs_no_block
 from bevel_tui.records.checks import CheckResult
 from tests.diagnosis.test_verdict import BESU, JUST_NOW, TWO, besu_pages, describe, each, judge, take
 
@@ -33,6 +34,14 @@ def test_the_start_of_one_node_excuses_no_halt():
     snapshot = restart(restart(take(network, halted), "besu-node-validator-1-0"), "besu-node-validator-2-0")
     health = judge_health(snapshot, network)
     assert (health.answer, health.has_grown_rounds) == ("no", False)
+
+
+def test_a_network_that_a_run_changes_keeps_its_readings(monkeypatch):
+    monkeypatch.setattr("bevel_tui.diagnosis.health.judge.at_work", lambda *_: True)
+    network = describe(*BESU)
+    health = judge_health(take(network, besu_pages(each(5, 5), each(300, 300))), network)
+    assert health.is_changing and health.channels[""].peers
+    assert not _needs_no_block(health)
 
 
 @pytest.mark.parametrize(("age", "roots"), [(300, ["LEDGER-VOTE"]), (3, [])])

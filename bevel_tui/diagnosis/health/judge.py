@@ -66,19 +66,20 @@ def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     shape, states = read_shape(network.document), tuple(list_node_states(snapshot, network))
     if shape is None or not states:
         return Health("unknown", "the snapshot does not describe its nodes")
-    if is_stopped(snapshot, network):
-        return Health("no", "the network is stopped, and its data is kept", states)
-    is_changing = at_work(snapshot, network.name)
-    if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
-        return Health("no", "no node is installed", states)
-    shape = replace(shape, services=tuple(_use_listed_voters(network, shape, service) for service in shape.services))
     readings = (figures for state in states for figures in state.figures)
     channels = judge_channels(readings, shape.metrics.longest_pause if shape.metrics else 0.0)
-    health = _judge_paths(snapshot, network, shape, Health("yes", "", states, channels=channels))
-    health = _apply_checks(snapshot, network, shape, health)
+    unjudged = Health("yes", "", states, channels=channels)
+    if is_stopped(snapshot, network):
+        return replace(unjudged, answer="no", reason="the network is stopped, and its data is kept")
+    is_changing = at_work(snapshot, network.name)
+    if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
+        return replace(unjudged, answer="no", reason="no node is installed")
+    shape = replace(shape, services=tuple(_use_listed_voters(network, shape, service) for service in shape.services))
+    health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, unjudged))
     works_for_all = health.answer == "yes" and not health.is_split and not health.blocked
     if is_changing and not works_for_all:
-        return Health("unknown", "a run of bevel-tui is changing the network", states, is_changing=True)
+        reason = "a run of bevel-tui is changing the network"
+        return replace(unjudged, answer="unknown", reason=reason, is_changing=True)
     return _note_missing_answers(health)
 
 
