@@ -3,7 +3,16 @@
 import pytest
 
 from bevel_tui.diagnosis.health.judge import judge_health
-from tests.diagnosis.test_client_requests import BLOCKED, DOUBTED, WELL, change, count, list_roots, write_calls
+from tests.diagnosis.test_client_requests import (
+    BLOCKED,
+    DOUBTED,
+    WELL,
+    change,
+    count,
+    list_roots,
+    write_calls,
+    write_sends,
+)
 from tests.diagnosis.test_verdict import BESU, HEALTHY, TWO, besu_pages, describe, each, read_line, take
 
 
@@ -66,6 +75,15 @@ def test_one_client_in_every_pool_is_only_a_doubt():
     for node in ("member-fund-1 of fund", "validator-1 of bank"):
         snapshot = count(snapshot, node, page, page, seconds=60)
     assert [link.is_doubt for link in judge_health(snapshot, snapshot.networks[0]).broken_links] == [True, True]
+
+
+@pytest.mark.parametrize(("passed", "is_doubt"), [(20, True), (0, False)])
+def test_refusals_in_two_organizations_prove_nothing_while_others_pass(passed, is_doubt):
+    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
+    for node in ("member-fund-1 of fund", "validator-1 of bank"):
+        snapshot = count(snapshot, node, "", write_sends(4, NONCE_TOO_LOW=4))
+    snapshot = count(snapshot, "validator-2 of bank", "", write_sends(passed))
+    assert [link.is_doubt for link in judge_health(snapshot, snapshot.networks[0]).broken_links] == [is_doubt] * 2
 
 
 def test_a_change_behind_the_second_failing_peer_is_suspected():

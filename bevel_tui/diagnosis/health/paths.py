@@ -47,7 +47,10 @@ class PathJudge:
         finders = [self._find_unlisted_key, self._find_lag, self._find_failed_check, self._requests.find_link]
         if state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, _find_missing_vote, self._find_left_channel, *finders]
-        return next(filter(None, (find(state) for find in finders)), None)
+        for find in finders:
+            if link := find(state):
+                return link
+        return None
 
     def _find_unlisted_key(self, state: NodeState) -> BrokenLink | None:
         """While blocks come, a validator may only be waiting for its admission."""
@@ -96,9 +99,8 @@ class PathJudge:
                 continue
             link, error = _LINKS[check.id], check.summary.rstrip(".")
             reason = f"the {link} of {state.node} fails ({error})"
-            if (
-                check.code == "protocol-backend" and state.has_answered
-            ):  # the gateway has answered, and so has the program
+            if check.code == "protocol-backend" and state.has_answered:
+                # the gateway has answered, and so has the program
                 link, reason = "Service", f"{state.node} {UNREACHED_POD}"
             elif link == "gateway":
                 reason = f"{state.node} cannot be reached through its gateway ({error})"

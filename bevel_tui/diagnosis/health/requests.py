@@ -38,24 +38,35 @@ class RequestJudge:
 
     def __init__(self, snapshot: Snapshot, states: Sequence[NodeState], timeout: float) -> None:
         self._snapshot, self._states, self._timeout = snapshot, states, timeout
-        stalled = [(s, one.step) for s in states for one in s.requests if self._count_errors(one) >= _REPEATED]
-        self.stalled_steps = {step for _, step in stalled}
-        self._stalled_organizations = {state.node.organization for state, step in stalled if step not in _SHARED_STEPS}
+        #: the steps with repeated errors at any node
+        self.stalled_steps: set[str] = set()
+        self._stalled_organizations: set[str] = set()
+        passing_steps = {counts.step for state in states for counts in state.requests if counts.is_passing}
+        for state in states:
+            for counts in state.requests:
+                if self._count_errors(counts) < _REPEATED:
+                    continue
+                self.stalled_steps.add(counts.step)
+                # one client can send its wrong requests to several organizations, while those of other clients pass
+                is_excused = _is_refusal(counts) and counts.step in passing_steps
+                if counts.step not in _SHARED_STEPS and not is_excused:
+                    self._stalled_organizations.add(state.node.organization)
 
     def _count_errors(self, counts: RequestCounts) -> int:
         return DOUBTFUL if counts.waited >= self._timeout else counts.recent_failed + counts.recent_refused
 
     def find_link(self, state: NodeState) -> BrokenLink | None:
         """The link of a node with the best evidence against it."""
-        all_counts = sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step))
-        counted = filter(None, (self._judge_counts(state, counts) for counts in all_counts))
-        links = [*self._find_silent_contracts(state), *self._find_bypassed_contracts(state), *counted]
+        links = [*self._find_silent_contracts(state), *self._find_bypassed_contracts(state)]
+        for counts in sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step)):
+            if link := self._judge_counts(state, counts):
+                links.append(link)
         return min((link for link in links if not _is_explained(link)), key=lambda link: link.is_doubt, default=None)
 
     def _judge_counts(self, state: NodeState, counts: RequestCounts) -> BrokenLink | None:
         errors, others = self._count_errors(counts), self._list_far_ends(state, counts.step, counts.contract)
         is_changed = any(_is_changed(self._snapshot, end) for end in (state, *others))
-        is_refusal = counts.recent_refused > 0 and not (counts.recent_failed or counts.waited)
+        is_refusal = _is_refusal(counts)
         is_proved = errors >= _REPEATED and self._is_beyond_client(counts, is_changed and not is_refusal)
         if not (is_proved or errors >= DOUBTFUL or self._is_suspect(state, counts, is_changed)):
             return None
@@ -66,7 +77,7 @@ class RequestJudge:
         return replace(link, is_doubt=not is_proved, step=counts.step, is_refusal=is_refusal)
 
     def _is_beyond_client(self, counts: RequestCounts, is_changed: bool) -> bool:
-        """A client can cause refusals, waits and tiny deadlines, but only at the nodes of its own organization."""
+        """A client can cause refusals, waits and tiny deadlines, but it usually asks the nodes of its own organization."""
         is_fault_of_way = counts.recent_failed - counts.recent_hasty >= _REPEATED
         return is_fault_of_way or is_changed or len(self._stalled_organizations) > 1
 
@@ -117,6 +128,10 @@ class RequestJudge:
 def is_frequent(errors: int, counts: RequestCounts) -> bool:
     """Whether errors are over a quarter of a step's requests. Then a moment without requests does not show that they are over."""
     return errors >= _REPEATED and 4 * errors > counts.passed + counts.failed + counts.refused
+
+
+def _is_refusal(counts: RequestCounts) -> bool:
+    return counts.recent_refused > 0 and not (counts.recent_failed or counts.waited)
 
 
 def _is_explained(link: BrokenLink) -> bool:

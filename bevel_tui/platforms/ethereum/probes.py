@@ -18,7 +18,7 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
-from bevel_tui.platforms.ethereum.signing import decode
+from bevel_tui.platforms.ethereum.signing import decode_validators
 from bevel_tui.reachability.ledger_agreement import list_node_answers
 from bevel_tui.reachability.ledger_facts import UNNAMED, write_chain_facts
 from bevel_tui.reachability.ledger_judge import LATENESS
@@ -43,7 +43,7 @@ def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     others = len(graph.nodes) - 1
     if others < 1 or not own_nodes:
         return []
-    if problems := list(filter(None, (_report_missing_peers(node, graph) for node in own_nodes))):
+    if problems := [problem for node in own_nodes if (problem := _report_missing_peers(node, graph))]:
         return problems
     share = "all" if all(map(graph.is_connected_to_all, own_nodes)) else "most of the"
     summary = f"every node that reports its peers is connected to {share} {others} others"
@@ -209,14 +209,16 @@ async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
 
 async def _is_unlisted(node: _RpcNode, extra_data: str) -> bool:
     """Whether a header of QBFT or IBFT 2.0 lacks the key with which a Besu node runs. False if either does not tell."""
-    if key := re.match(r"enode://([0-9a-fA-F]{128})@", str(await node.request_optional("net_enode"))):
-        from eth_hash.auto import keccak
+    from eth_hash.auto import keccak
 
-        with contextlib.suppress(ValueError, LookupError):
-            validators = decode(bytes.fromhex(extra_data.removeprefix("0x")))[1]
-            address = keccak(bytes.fromhex(key[1]))[-20:]
-            return isinstance(validators, list) and bool(validators) and address not in validators
-    return False
+    try:
+        validators = decode_validators(bytes.fromhex(extra_data.removeprefix("0x")), is_istanbul=False)
+    except (ValueError, IndexError):
+        return False
+    if not validators:
+        return False
+    key = re.match(r"enode://([0-9a-fA-F]{128})@", str(await node.request_optional("net_enode")))
+    return key is not None and keccak(bytes.fromhex(key[1]))[-20:] not in validators
 
 
 async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: int, enough: int = 0) -> ProbeResult:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import ChainMap
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
@@ -23,7 +22,7 @@ async def read_newest_blocks(
     near = next(iter(clusters.values()))
     checks = (step for step in question.steps if isinstance(step, CheckStep))
     parts = await gather_all(_ask(reach, clusters.get(check.cluster, near), check, endpoints) for check in checks)
-    return dict(ChainMap(*parts))
+    return {node: block for part in parts for node, block in part.items()}
 
 
 async def _ask(
