@@ -82,12 +82,12 @@ def deploy(preset: str, **given: Any) -> int:
 
 async def _run_deployment(preset: str, options: DeployArguments, given_options: api.RunOptions) -> int:
     from bevel_tui.clusters.local_networks import is_local
+    from bevel_tui.plan.build import refuse_invalid_preset
 
     _refuse_conflicting_options(options)
     network = shared.load_network(preset, decide=False, local=options.local)
     preset_file = preset if shared.get_found_network() is None else None
-    if options.sandbox or is_local(network) or options.output == "screen":
-        api.plan(network)  # a network without a plan is refused before clusters or screens start
+    refuse_invalid_preset(network)  # before clusters, screens or events start
     for source in (given_options.charts, given_options.gateway_charts):
         _must_exist(source)
     start_clusters = partial(_start_local_clusters, preset) if is_local(network) and not options.sandbox else None

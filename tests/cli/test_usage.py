@@ -55,6 +55,14 @@ COMMANDS = (["--yes"], ["plan"], ["destroy", "--yes"])
         (PRESET.replace("validators: 4", "validators: many"), ["preset-invalid", "line 9"], COMMANDS[1:2]),
         (PRESET.replace("type: none", "type: istio"), ["preset-invalid", "line 5"], COMMANDS[2:]),
         (PRESET.replace("cluster: east, besu", "cluster: west, besu"), ["preset-invalid", "west"], COMMANDS[:1]),
+        (
+            PRESET.replace("besu}", "fabric}").replace(
+                "besu: {validators: 4, members: 1}", "fabric: {orderers: 1, peers: 1}"
+            )
+            + "pods: {roles: {peer: {env: {CORE_PEER_ID: a}}}}",
+            ["preset-invalid", "CORE_PEER_ID"],
+            [["--yes", "-o", "jsonl"], ["plan", "--diff"]],
+        ),
         ("\x00\xff", ["preset-"], COMMANDS[1:2]),
     ],
 )
