@@ -41,10 +41,11 @@ def test_tiny_deadlines_at_a_changed_node_are_a_failure():
         ({"Aborted": 40, "OK": 1}, {"Aborted": 40, "OK": 1}, WELL),
         ({"Aborted": 40}, {}, DOUBTED),
         ({"Aborted": 40}, {"OK": 3}, DOUBTED),
-        ({"Aborted": 2}, {"Aborted": 2}, ("failed", "no", "")),
+        ({"Aborted": 2}, {"Aborted": 2}, ("warning", "unknown", "")),
+        ({"Aborted": 40}, {"Aborted": 40}, ("warning", "unknown", "")),
     ],
 )
-def test_refusals_are_red_only_for_several_organizations(carrier, maker, line):
+def test_bad_requests_never_turn_the_ledger_red(carrier, maker, line):
     snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_calls("Endorse", **carrier))
     assert read_line(count(snapshot, "peer0 of maker", "", write_calls("Endorse", **maker))) == line
 
@@ -60,7 +61,7 @@ def test_a_channel_of_only_followers_has_no_leader():
     [
         (write_calls("Endorse", Aborted=1), "yes"),
         (write_calls("CommitStatus", Canceled=1), "unknown"),
-        (write_calls("Endorse", Aborted=2), "no"),
+        (write_calls("Endorse", Aborted=2), "unknown"),
     ],
 )
 def test_few_errors_count_beside_those_of_another_organization(calls, answer):
@@ -77,13 +78,13 @@ def test_one_client_in_every_pool_is_only_a_doubt():
     assert [link.is_doubt for link in judge_health(snapshot, snapshot.networks[0]).broken_links] == [True, True]
 
 
-@pytest.mark.parametrize(("passed", "is_doubt"), [(20, True), (0, False)])
-def test_refusals_in_two_organizations_prove_nothing_while_others_pass(passed, is_doubt):
+@pytest.mark.parametrize("passed", [20, 0])
+def test_refusals_in_two_organizations_only_raise_doubts(passed):
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
     for node in ("member-fund-1 of fund", "validator-1 of bank"):
         snapshot = count(snapshot, node, "", write_sends(4, NONCE_TOO_LOW=4))
     snapshot = count(snapshot, "validator-2 of bank", "", write_sends(passed))
-    assert [link.is_doubt for link in judge_health(snapshot, snapshot.networks[0]).broken_links] == [is_doubt] * 2
+    assert [link.is_doubt for link in judge_health(snapshot, snapshot.networks[0]).broken_links] == [True, True]
 
 
 def test_a_change_behind_the_second_failing_peer_is_suspected():

@@ -28,7 +28,8 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     line = total.model_copy(update={"summary": _write_summary(health, total), "facts": facts})
     if health.needs_repair:
         return _mark_failed(line, health, network)
-    if line.status == "ok" and health.answer != "yes":
+    has_evidence_against = any(broken.is_doubt for broken in health.broken_links)
+    if line.status == "ok" and health.answer != "yes" and not has_evidence_against:
         return line.model_copy(update={"status": "skipped"})
     if line.status == "ok" and health.reason:
         return line.model_copy(update={"status": "warning", "code": _CODE})

@@ -67,7 +67,9 @@ class RequestJudge:
         errors, others = self._count_errors(counts), self._list_far_ends(state, counts.step, counts.contract)
         is_changed = any(_is_changed(self._snapshot, end) for end in (state, *others))
         is_refusal = _is_refusal(counts)
-        is_proved = errors >= _REPEATED and self._is_beyond_client(counts, is_changed and not is_refusal)
+        # a client can cause refusals anywhere, and waits and tiny deadlines on a link that nobody has changed
+        is_fault_of_way = counts.recent_failed - counts.recent_hasty >= _REPEATED
+        is_proved = is_fault_of_way or (errors >= _REPEATED and is_changed and not is_refusal)
         if not (is_proved or errors >= DOUBTFUL or self._is_suspect(state, counts, is_changed)):
             return None
         kind: Link = "chaincode" if counts.step == "chaincode" else "requests"
@@ -75,11 +77,6 @@ class RequestJudge:
         totals = f"since its start: {counts.passed} passed, {counts.failed} failed, {counts.refused} refused, {counts.waiting} waiting"
         link = BrokenLink(kind, state, self._describe_errors(state, counts), channels, counts.contract, others, totals)
         return replace(link, is_doubt=not is_proved, step=counts.step, is_refusal=is_refusal)
-
-    def _is_beyond_client(self, counts: RequestCounts, is_changed: bool) -> bool:
-        """A client can cause refusals, waits and tiny deadlines, but it usually asks the nodes of its own organization."""
-        is_fault_of_way = counts.recent_failed - counts.recent_hasty >= _REPEATED
-        return is_fault_of_way or is_changed or len(self._stalled_organizations) > 1
 
     def _is_suspect(self, state: NodeState, counts: RequestCounts, is_changed: bool) -> bool:
         if counts.recent_failed or counts.recent_refused >= _REPEATED:
