@@ -135,9 +135,8 @@ def contract_deploy(**given: Any) -> None:
     if local := find_local_network(network):
         source = replace(source, default_registry=local.registry)
     preset_text = None
-    run_options = api.RunOptions(
-        **{name: given[name] for name in ("kubeconfig", "charts", "gateway_charts", "timeout")}
-    )
+    run_fields = {name: given[name] for name in ("kubeconfig", "charts", "gateway_charts", "timeout")}
+    run_options = api.RunOptions(**run_fields, left_alone=options.get_left_alone())
     # `deploy --local` with a name deploys the stored preset, so a local network keeps the contract without a file
     if (local and options.is_name(preset, network)) or contracts.add_contract(network, source) is None:
         network = options.load_deployed(preset, decide=False)
@@ -293,6 +292,7 @@ def _confirm_repeated_call(network: Network, run_options: api.RunOptions) -> Non
 async def _deploy_contract(
     network: Network, source: ContractSource, given: dict[str, Any], run_options: api.RunOptions
 ) -> ContractResult:
+    from bevel_tui.network.ownership import managed_organizations, seen_by
 
     async def show(events: AsyncIterator[AnyEvent]) -> None:
         code, view = await show_run(events, "text", given["color"])
@@ -301,7 +301,9 @@ async def _deploy_contract(
 
     # no run reacts to a cancellation, so Ctrl+C must end the command
     if contracts.add_contract(network, source) is None:
-        return await contracts.deploy_contract(network, source, run_options)
+        # only a run obeys `left_alone`; a transaction would be sent by the first managed organization
+        senders = set(managed_organizations(network)).difference(run_options.left_alone)
+        return await contracts.deploy_contract(seen_by(network, senders), source, run_options)
     with cancel_on_signals() as cancel:
         return await contracts.deploy_contract(network, source, run_options, cancel=cancel, show=show)
 
