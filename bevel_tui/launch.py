@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import sys
 
 from bevel_tui import __version__
@@ -24,8 +23,6 @@ def main() -> None:
     from bevel_tui.garbage_collection import reduce_garbage_collection
 
     reduce_garbage_collection()
-    # pydantic would search all installed packages for plugins, which then see every value that it validates
-    os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "__all__")
     from bevel_tui import cli
 
     cli.main()
