@@ -94,7 +94,6 @@ def _explain_check(code: str) -> str | None:
 
 
 def _explain_error(code: str) -> str | None:
-
     if code not in set(Code):
         return None
     exit_code = EXIT[Code(code)]

@@ -103,7 +103,6 @@ def _describe_plan(document: str) -> str:
 
 
 def _collect_versions(snapshot: Snapshot) -> dict[str, object]:
-
     packages = {}
     for name in ("kubernetes", "textual", "pydantic", "aiohttp", "dnspython", "helm-python-sdk"):
         try:

@@ -121,7 +121,6 @@ class Watching:
         self._probers: list[asyncio.Task[None]] = []
 
     async def __aenter__(self) -> Watching:
-
         merged = read(self.wanted.kubeconfig)
         for context in self.wanted.contexts:
             merged.context(context)  # report a wrong name immediately
@@ -405,7 +404,6 @@ class Watching:
             self._add_network(current, dump(current))
 
     def _add_network(self, network: Network, document: str) -> None:
-
         self._documents[network.name] = network
         self._texts[network.name] = document
         self._renew_facts(network.name)
