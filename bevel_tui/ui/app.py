@@ -29,11 +29,12 @@ from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.ui import login_room, signals
 from bevel_tui.ui.base import close_screens_above
+from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.key_order import OrderedKeys
 from bevel_tui.ui.line_filters import ControlCharacterFilter, FailureMarker
 from bevel_tui.ui.palette import Commands, PaletteCommand
 from bevel_tui.ui.textual_internals import TerminalDriver
-from bevel_tui.ui.themes import THEMES, named_colours, read_theme, reduce_colours, save_theme
+from bevel_tui.ui.themes import THEMES, named_colours, reduce_colours
 
 if TYPE_CHECKING:
     from rich.terminal_theme import TerminalTheme

@@ -3,16 +3,12 @@
 
 All text has a contrast of at least 4.5:1 (WCAG AA), in high contrast 7:1 (AAA). A test measures it.
 
-Users can also choose Textual's themes, in the palette or as `theme` in the settings. The palette's choice is kept in the
-state directory, because the settings file belongs to the user. The later choice wins: the record names the setting that it has
-replaced, and no longer counts after the user has changed that setting.
+Users can also choose Textual's themes, in the palette or as `theme` in the settings.
 """
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable
-from contextlib import suppress
 from dataclasses import replace
 from functools import cache
 
@@ -21,9 +17,6 @@ from textual.color import Color
 from textual.content import Content
 from textual.theme import Theme
 
-from bevel_tui import locations
-from bevel_tui.records.text.bounded_parsers import load_json
-from bevel_tui.records.text.text_files import MIB, read_text
 from bevel_tui.views.state_labels import Line
 
 DARK = Theme(
@@ -120,7 +113,6 @@ HIGH_CONTRAST = Theme(
 )
 
 THEMES = (DARK, LIGHT, HIGH_CONTRAST)
-_RECORD = "theme.json"
 
 #: colours for terminals with 16 colours. Such a terminal shows the nearest of its colours, so that several colours of the
 #: theme become one: the selected row would look like the header, and `ok` like plain text
@@ -191,19 +183,3 @@ def named_colours(name: str, has_few: bool = False) -> TerminalTheme | None:
 def join_lines(lines: Iterable[Line]) -> Content:
     """Lines in the colours of the theme. Text from clusters must be `clean` already."""
     return Content("\n").join(Content.assemble(*((text, theme_style(kind)) for text, kind in line)) for line in lines)
-
-
-def read_theme(setting: str | None) -> str | None:
-    """The theme of the palette. None if the user has chosen none since `setting` was set."""
-    with suppress(OSError, ValueError, KeyError, TypeError):
-        record = load_json(read_text(locations.state() / _RECORD, MIB))
-        if record["replaces"] == setting:
-            return str(record["theme"])
-    return None
-
-
-def save_theme(theme: str, setting: str | None) -> None:
-    """Keep a theme for later sessions. Raises OSError."""
-    path = locations.state() / _RECORD
-    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    path.write_text(json.dumps({"theme": theme, "replaces": setting}) + "\n", encoding="utf-8")

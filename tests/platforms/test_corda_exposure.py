@@ -20,7 +20,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.corda import change_rules, notary_registration
-from bevel_tui.platforms.corda.checks import find_exposures
+from bevel_tui.platforms.corda.exposure import find_exposures
 from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import HandoffStep, PasswordsStep, ReleaseStep, SecretStep
 from bevel_tui.records.text.shell import read_script

@@ -7,12 +7,11 @@ The rules that need charts and passwords come last, so that a refused deployment
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.plan import route_chart
 from bevel_tui.plan.decide import (
     cluster_rules,
     loss_gate,
@@ -23,26 +22,20 @@ from bevel_tui.plan.decide import (
 )
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.final_plan import plan_command
+from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removals import describe_staying_releases
+from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
 from bevel_tui.plan.decide.single_node_clusters import lift_budgets
 from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
-from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.plan.removal_order import removal_order
 from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.plan.step_queries import locate_release, select_releases
-from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
-from bevel_tui.records.gateways.facts import GATEWAY_API
-from bevel_tui.records.gateways.listeners import find_carrier
-from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
-
-#: Kubernetes does not give the files of these volumes to the pod's ``fsGroup``
-_TYPES_WITHOUT_GROUP = ("hostPath", "nfs")
+from bevel_tui.records.steps import ReleaseStep, Step
 
 
 def decide(network: Network, running: Running, command: Command) -> Proposal:
@@ -110,7 +103,7 @@ def _judge_clusters(proposal: Proposal) -> Proposal:
 
 
 def _decide_deployment(proposal: Proposal) -> Proposal:
-    proposal = _name_listeners(lift_budgets(proposal))
+    proposal = name_listeners(lift_budgets(proposal))
     proposal = replace(proposal, effects=(*proposal.effects, *remaining_organizations.list_lasting_stops(proposal)))
     present = removals.select_present(proposal, proposal.removals.steps, purge=True)
     effects = [
@@ -127,7 +120,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         proposal,
         existing_ids=frozenset(step.id for step in proposal.former_steps if _is_existing(proposal.running, step)),
         removed=tuple(step for step in present if step.id not in kept_ids),
-        notices=(*proposal.notices, *_warn_of_root_owned_volumes(proposal)),
+        notices=(*proposal.notices, *warn_of_root_owned_volumes(proposal)),
     )
 
 
@@ -179,49 +172,3 @@ def decide_operation(network: Network, running: Running, command: Command) -> Pr
     with contextlib.suppress(Forbidden):
         return proposal.judge(list_wrong_clusters(proposal) if command.goal.uses_clusters else ())
     return proposal
-
-
-def _warn_of_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
-    """Yield a notice for each cluster with volumes that a node cannot write when it stops running as root.
-
-    It is no refusal, because the user may have changed the owner already.
-    """
-    former_state, network = proposal.former_state, proposal.network
-    if former_state is None or has_restricted_pods(former_state.applied) or not has_restricted_pods(network):
-        return
-    for name in proposal.running.clusters:
-        if folders := _list_folders(proposal, name):
-            text = (
-                f"The nodes in cluster {name} will stop running as root, but Kubernetes does not give them the files in "
-                f"{', '.join(folders)}. When a node fails with 'permission denied', run `chown -R 1000:1000` on its folder."
-            )
-            yield Notice(level="warning", cluster=name, text=text)
-
-
-def _list_folders(proposal: Proposal, cluster: str) -> list[str]:
-    namespaces = {namespace_of(proposal.network, org) for org in proposal.own_organizations if org.cluster == cluster}
-    try:
-        volumes = map(KubeObject, proposal.running.list(cluster, "v1", "PersistentVolume"))
-    except BevelError:
-        return []
-    specs = [volume.spec for volume in volumes if volume.spec.text("claimRef", "namespace") in namespaces]
-    return sorted(spec.text(kind, "path") for spec in specs for kind in _TYPES_WITHOUT_GROUP if kind in spec)
-
-
-def _name_listeners(proposal: Proposal) -> Proposal:
-    """Give each route the name of its listener, which only its Gateway knows. If that is forbidden, it names only the port."""
-    if proposal.network.gateway.type != "gateway-api":
-        return proposal
-
-    def name(step: Step) -> Step:
-        if not isinstance(step, ReleaseStep) or not step.managed or not route_chart.list_needs(step):
-            return step
-        namespace, _, gateway_name = step.values["gateway"].partition("/")
-        ref = ObjectRef(GATEWAY_API, "Gateway", gateway_name, namespace)
-        try:
-            gateway = proposal.running.get_if_connected(step.cluster, ref)
-        except (Forbidden, UnknownKind):
-            return step
-        return route_chart.name_listeners(step, lambda need: (find_carrier(gateway or {}, need) or {}).get("name"))
-
-    return replace(proposal, plan=replace(proposal.plan, steps=tuple(apply_to_each(name, proposal.plan.steps))))

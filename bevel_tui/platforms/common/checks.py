@@ -27,7 +27,7 @@ BetweenNodes = Callable[["Network", NodeInterface, Sequence[NodeInterface]], Cor
 
 @dataclass(frozen=True, slots=True)
 class RoundTimers:
-    """Facts for `wait_for_ledger.resume_ledger`: the validators that blocks need, the longest seconds between two
+    """Facts for `reset_round_timers.resume_ledger`: the validators that blocks need, the longest seconds between two
     blocks of a working ledger, and the release that begins when all validators have the ledger."""
 
     needed_validators: int

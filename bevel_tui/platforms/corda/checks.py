@@ -1,55 +1,23 @@
-"""The checks of Corda and Corda Enterprise networks, and what the objects of an organization offer to strangers.
-
-The network manager of Corda Enterprise always has the passwords of Bevel's charts. It is reported only if a route leads
-to a port that accepts them.
-"""
+"""The checks of Corda and Corda Enterprise networks."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.platforms.common.admin_ports import find_admin_ports
 from bevel_tui.platforms.common.checks import Checks
-from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
-from bevel_tui.platforms.corda.names import is_enterprise, legal_name, list_parties
-from bevel_tui.platforms.corda.passwords import GENERATED, SAMPLES
+from bevel_tui.platforms.corda.exposure import find_exposures
+from bevel_tui.platforms.corda.names import legal_name, list_parties
 from bevel_tui.platforms.corda.probes import check_listed_nodes, doorman, network_map, probe_administration
 from bevel_tui.reachability.ledger_questions import NodeQuestions, ProtocolProbe
 from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import KubeObject, Workload
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
 
 #: seconds for the start of doorman, network map and the nodes whose pods are ready before they listen
 _START = 300.0
-_NODE_PORTS = {10003: "a node's RPC", 10005: "a node's RPC administration", 2222: "a node's shell"}
-_OPEN_SOURCE_PORTS = {**_NODE_PORTS, 9101: "a node's database", 27017: "the network's database"}
-_ENTERPRISE_PORTS = {
-    **_NODE_PORTS,
-    8080: "CENM's gateway",
-    8081: "CENM's login service",
-    **dict.fromkeys((5050, 5052, 5053, 6000), "an internal port of a CENM service"),
-    12345: "CENM's zone service",
-    25000: "CENM's zone service",
-}
-
-_VARIABLES = frozenset(
-    {"KEYSTORE_PASSWORD", "TRUSTSTORE_PASSWORD", "CONF_DATASOURCEPASSWORD", "MONGO_INITDB_ROOT_PASSWORD"}
-)
-#: a password in a script of the open-source charts, and in an Enterprise node's node.conf
-_IN_SCRIPT = re.compile(r'(?:(?:AUTH|DB|NMS_USER)_PASSWORD|" password)=(\w\S*)')
-_IN_CONFIGURATION = re.compile(r'[pP]assword ?: "?(\w[^\s",]*)')
-
-_KEPT = (
-    "Key stores and databases can only be read with the passwords with which they were created. Only users who can read "
-    "their Secrets or volumes, or who reach a database inside the cluster, can use these passwords. Restrict both with RBAC "
-    "and a NetworkPolicy. Nodes that you add get random passwords."
-)
 
 
 def _judge_status(where: str, answer: str) -> AnswerVerdict | None:
@@ -77,52 +45,6 @@ def _choose_questions(network: Network, together: bool, ours: bool) -> NodeQuest
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
     yield from (result.summary for result in results if result.id == "ledger-members" and result.status == "ok")
-
-
-def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
-    """See `Checks.find_exposures`."""
-    yield from _judge_passwords(objects)
-    yield from find_admin_ports(objects, _ENTERPRISE_PORTS if is_enterprise(network) else _OPEN_SOURCE_PORTS)
-    yield from find_secret_readers(objects)
-
-
-def _judge_passwords(objects: NamespaceObjects) -> Iterator[Problem]:
-    places = dict.fromkeys((place, password in SAMPLES) for place, password in _list_plain_passwords(objects))
-    known = tuple(f"{place} has a sample password" for place, is_sample in places if is_sample)
-    plain = tuple(f"{place} contains a password" for place, is_sample in places if not is_sample)
-    if known:
-        yield Problem("it uses the sample passwords of Bevel's charts", code="exposure-known-password", evidence=known)
-    elif kept := _list_former_passwords(objects):
-        yield Problem(
-            "key stores and databases from before the closing keep sample passwords",
-            _KEPT,
-            code="exposure-known-password",
-            evidence=kept,
-        )
-    if plain:
-        yield Problem(
-            "its password can be read without access to Secrets", code="exposure-plain-password", evidence=plain
-        )
-
-
-def _list_former_passwords(objects: NamespaceObjects) -> tuple[str, ...]:
-    keys = sorted(KubeObject(objects.find("Secret", GENERATED)).data)
-    return tuple(f"{key.removesuffix('.former')} in Secret {GENERATED}" for key in keys if key.endswith(".former"))
-
-
-def _list_plain_passwords(objects: NamespaceObjects) -> Iterator[tuple[str, str]]:
-    """Pairs of an object's description and a password in it. A reference to a variable is no password."""
-    for workload in map(Workload, objects.workloads):
-        place = f"workload {workload.name}"
-        for container in workload.pod_spec.all_containers:
-            for variable in container.env:
-                if variable.text("name") in _VARIABLES and variable.flag("value"):
-                    yield place, variable.text("value")
-            for password in _IN_SCRIPT.findall("\n".join(container.texts("args"))):
-                yield place, password
-    for config_map in map(KubeObject, objects.of("ConfigMap")):
-        for password in _IN_CONFIGURATION.findall(config_map.text("data", "node.conf")):
-            yield f"ConfigMap {config_map.name}", password
 
 
 CHECKS = Checks(

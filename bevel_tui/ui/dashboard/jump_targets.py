@@ -1,25 +1,20 @@
-"""The places of a dashboard that `:` offers: organizations, findings, objects, and a table for each kind of object."""
+"""The places of a dashboard that `:` offers: organizations, findings, kinds of objects, and objects."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import partial
-from typing import ClassVar
 
-from textual.app import App, ComposeResult
-from textual.binding import BindingType
+from textual.app import App
 from textual.screen import Screen
-from textual.widgets import DataTable
 
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.ui.dashboard.base_screen import INSPECT, RowTable, SourceScreen
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
+from bevel_tui.ui.dashboard.kind_screen import KindScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, Tab
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
-from bevel_tui.views import object_health
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.state_labels import clean
 
@@ -88,47 +83,3 @@ def _list_objects(snapshot: Snapshot) -> list[ScreenSubject]:
         for kind in OBJECTS & cluster.objects.keys():
             subjects += [ScreenSubject(cluster.cluster, kind, obj.namespace, obj.name) for obj in cluster.of(kind)]
     return sorted(subjects, key=lambda s: (s.kind in _NUMEROUS, s.kind, s.cluster, s.namespace or "", s.name))
-
-
-class KindScreen(SourceScreen):
-    """A live table of the objects of one kind in all clusters, as `:pods` shows them."""
-
-    heading = "Objects"
-    BINDINGS: ClassVar[list[BindingType]] = [*INSPECT]
-
-    def __init__(self, source: SnapshotSource, kind: str) -> None:
-        super().__init__(source)
-        self._kind = kind
-        self._subjects: dict[str, ScreenSubject] = {}
-
-    def body(self) -> ComposeResult:
-        yield RowTable(id="kind", title=self._kind, sortable=True)
-
-    def on_mount(self) -> None:
-        self.header.crumbs = (self._kind,)
-        self.set_focus(self.query_one(Table))
-
-    def draw(self, snapshot: Snapshot) -> None:
-        rows: list[Row] = []
-        self._subjects = {}
-        columns = ("State", "Cluster", "Namespace", "Name", "Details")[: 4 if self.has_class("-narrow") else None]
-        for cluster in snapshot.clusters:
-            for observed in cluster.of(self._kind):
-                subject = ScreenSubject(cluster.cluster, self._kind, observed.namespace, observed.name)
-                state, details = object_health.health(observed, self._kind)
-                is_over = self._kind == "Pod" and observed.phase == "Succeeded"
-                state_text = plain_cell("- completed", "dim") if is_over else state_cell(state)
-                place = (subject.cluster, subject.namespace or "", subject.name)
-                self._subjects[" ".join(place)] = subject
-                cells = (state_text, *map(plain_cell, place), plain_cell(details, "dim"))
-                rows.append((" ".join(place), cells[: len(columns)]))
-        table = self.query_one(Table)
-        table.set_columns(columns)
-        table.border_title = f"{self._kind} ({len(rows)})"
-        table.fill(sorted(rows, key=lambda row: (row[1][0].style == "dim", row[0])))
-
-    def selected_subject(self) -> ScreenSubject | None:
-        return self._subjects.get(self.query_one(Table).selected_key or "")
-
-    def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
-        self.action_inspect("events")

@@ -1,14 +1,10 @@
-"""The ledger of a network, live: heights of nodes, activity, and the latest blocks and transactions.
-
-To send a transaction, the user types the same words as after `bevel-tui contract invoke`, so the screen teaches the command.
-"""
+"""The ledger of a network, live: heights of nodes, activity, and the latest blocks and transactions."""
 
 from __future__ import annotations
 
 import asyncio
 import re
-import shlex
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable
 from contextlib import aclosing
 from typing import ClassVar
 
@@ -22,22 +18,22 @@ from textual.widgets import DataTable, Sparkline, Static
 from bevel_tui.api import contracts
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.network.model import Network
-from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
+from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.base_screen import RowTable
+from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
 from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, notify_errors, require, show_dialog, show_error
+from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, notify_errors, require, show_dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
-from bevel_tui.views import ledger_explorer, text_width
+from bevel_tui.views import ledger_explorer
 from bevel_tui.views.ledger_explorer import LedgerView, describe_height, describe_result, describe_row, list_details
-from bevel_tui.views.state_labels import Line, clean, glyph, strip_styles, style
+from bevel_tui.views.state_labels import Line, clean, strip_styles
 from bevel_tui.views.text_width import Canvas, wrap
 
 #: blocks with which the screen begins, and the most that it lists
@@ -294,106 +290,3 @@ def _list_copies(entry: LedgerBlock | LedgerTransaction) -> list[tuple[str, str]
 def _shorten(name: str) -> str:
     """The ends of a long hash, by which users recognize it."""
     return name if len(name) <= 24 else f"{name[:8]}…{name[-4:]}"
-
-
-class TransactionPanel(Lines):
-    """Asks for a call, sends it and shows what happens. It is hidden until the first call."""
-
-    DEFAULT_CSS = "TransactionPanel { display: none; }"
-
-    def __init__(self, network: Network, kubeconfig: str | None, channel: str, options: str) -> None:
-        """`options` are those with which a command finds the network, with a leading space."""
-        super().__init__(id="ledger-sent", title="Your transaction", can_focus=False)
-        self.border_subtitle = "y copies the command, Esc closes"
-        self._network, self._kubeconfig, self._channel, self._options = network, kubeconfig, channel, options
-        #: the headless command of the last call; empty before the first one
-        self.command = ""
-        self._typed = ""
-        self._outcome: ContractResult | BevelError | None = None
-
-    async def send_transaction(self) -> None:
-        """Ask for a call and make it. Run it in a worker."""
-        try:
-            known = await contracts.list_contracts(self._network, kubeconfig=self._kubeconfig)
-        except BevelError as error:
-            show_error(self.app, error)
-            return
-        placeholder, text = "empty: a test transaction that changes no data", _describe_contracts(known)
-        question = DialogQuestion("Contract, function and arguments", self._typed, placeholder)
-        dialog = QuestionDialog("Send a transaction", text, [question], verb="sends", find_fault=_find_fault)
-        answers = await self.app.push_screen_wait(dialog)
-        if answers is None:
-            return
-        self._typed = answers[0]
-        words = shlex.split(self._typed) or ["", ""]
-        call = ContractCall(contract=words[0], function=words[1], arguments=tuple(words[2:]), channel=self._channel)
-        is_query = _is_query(call, known)
-        self.command, self._outcome, self.display = self._write_command(words, is_query=is_query), None, True
-        self.screen.refresh_bindings()
-        send = contracts.query_contract if is_query else contracts.invoke_contract
-        try:
-            self._outcome = await send(self._network, call, kubeconfig=self._kubeconfig)
-        except BevelError as error:
-            self._outcome = error
-            show_error(self.app, error)
-
-    def _write_command(self, words: Sequence[str], *, is_query: bool) -> str:
-        if not words[0]:
-            return f"bevel-tui check --transaction{self._options}"
-        options = self._options + (f" --channel {quoted(self._channel)}" if self._channel else "")
-        command, call = f"bevel-tui contract {'query' if is_query else 'invoke'}", " ".join(map(quoted, words))
-        has_dash = any(word.startswith("-") for word in words)
-        return f"{command}{options} -- {call}" if has_dash else f"{command} {call}{options}"
-
-    def draw(self, heights: Iterable[NodeHeight]) -> None:
-        """Show the state of the last call. `heights` tell which clusters have its block."""
-        if self.command:
-            canvas = Canvas(self.room)
-            command = text_width.command(canvas, self.command)
-            lines = self._list_outcome(canvas, heights)
-            fits = len(command) <= 2 and all(sum(len(text) for text, _ in line) <= canvas.width for line in command)
-            lines += command if fits else [canvas.fit((f"  {self.command}", "cyan"))]
-            self.styles.height = len(lines) + 2
-            self.show(lines)
-
-    def _list_outcome(self, canvas: Canvas, heights: Iterable[NodeHeight]) -> list[Line]:
-        outcome = self._outcome
-        if outcome is None:
-            return [(("Sending, and waiting for the next block...", "dim"),)]
-        if isinstance(outcome, BevelError):
-            return [canvas.fit(canvas.sign("failed"), outcome.message)]
-        lines: list[Line] = []
-        if outcome.block is not None:
-            spans = [(clean(f"Sent in {outcome.cluster}. Block {outcome.block} is in"), "")]
-            arrivals = ledger_explorer.count_arrivals(heights, outcome.channel, outcome.block)
-            for cluster, (arrived, nodes) in arrivals.items():
-                state = "ok" if arrived else "running"
-                spans += [(f"  {glyph(state)} {cluster}", style(state)), (f" {arrived}/{nodes} nodes", "dim")]
-            lines += wrap(canvas, *spans)
-        facts = [f"result: {ledger_explorer.format_json_value(outcome.result)}"] if outcome.result is not None else []
-        facts += [f"event: {event.name}" for event in outcome.events]
-        lines += [canvas.fit(clean("  ".join(facts)))] if facts else []
-        return lines + (wrap(canvas, (clean(outcome.note), "yellow")) if outcome.note else [])
-
-
-def _is_query(call: ContractCall, known: Sequence[Contract]) -> bool:
-    functions = (function for each in known if each.name == call.contract.lower() for function in each.functions)
-    return any(function.name == call.function and function.is_read_only for function in functions)
-
-
-def _describe_contracts(known: Sequence[Contract]) -> str:
-    if not known:
-        return "This network has no contract yet. To deploy yours, run:\n  bevel-tui contract deploy PATH"
-    lines = ["You can call:"]
-    for contract in known:
-        calls = [" ".join([each.name, *(f"<{text}>" for text in each.parameters)]) for each in contract.functions]
-        lines += [clean(f"  {contract.name} {call}") for call in calls or ["<function> <argument>..."]]
-    return "\n".join(lines)
-
-
-def _find_fault(answers: list[str]) -> str | None:
-    try:
-        words = shlex.split(answers[0])
-    except ValueError:
-        return "Close the quotation marks."
-    return "Type a contract and a function." if words and not (len(words) > 1 and words[0] and words[1]) else None

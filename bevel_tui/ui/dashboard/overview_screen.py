@@ -8,28 +8,27 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, ClassVar, NamedTuple
+from typing import ClassVar, NamedTuple
 
-from textual import events, on, work
+from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import Input
 
-from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.key_bindings import NO_KEY
-from bevel_tui.network.model import Network
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
-from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subject_of
+from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, describe_place, find_row
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.findings_tab import FindingsTab
+from bevel_tui.ui.dashboard.network_screen import NetworkScreen
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
@@ -41,24 +40,16 @@ from bevel_tui.ui.help import Hint
 from bevel_tui.ui.network_keys import MANAGE, VERBS
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, notify_errors, offer_answers
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.views.checks import is_closable
 from bevel_tui.views.dashboard.changes import ChangeEntry
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
 from bevel_tui.views.host_rows import HostRow
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.overview import ClusterRow, OrganizationRow
-from bevel_tui.views.report.assistant_text import write_prompt
-from bevel_tui.views.state_labels import clean
 from bevel_tui.views.text_width import Canvas
-
-if TYPE_CHECKING:
-    from bevel_tui.ui.wizard.network_actions import NetworkActions
 
 
 class _Selection(NamedTuple):
@@ -85,7 +76,7 @@ def _select_change(change: ChangeEntry) -> _Selection:
     return _Selection(about, about, (about.name, change.text))
 
 
-class DashboardScreen(SourceScreen):
+class DashboardScreen(NetworkScreen):
     """The overview. Enter opens the selected row."""
 
     heading = "Dashboard"
@@ -112,9 +103,7 @@ class DashboardScreen(SourceScreen):
     def __init__(
         self, source: SnapshotSource, *, retry: Retry | None = None, tools: CliCallbacks | None = None
     ) -> None:
-        super().__init__(source)
-        self._tools, self._setup = tools, tools.setup if tools is not None else None
-        source.manage = self._manage_place if self._setup is not None else None
+        super().__init__(source, tools)
         source.navigator, source.retry = jump_targets, retry
         #: what the keys in the footer depend on
         self._offers: object = None
@@ -185,6 +174,11 @@ class DashboardScreen(SourceScreen):
     def action_tab(self, name: str) -> None:
         """Show a tab and focus it. It stays when findings come or go."""
         self._tabs.choose_tab(name)
+
+    def action_test_paths(self) -> None:
+        """Also show the tab in which the results appear."""
+        super().action_test_paths()
+        self.action_tab("checks")
 
     def action_filter(self) -> None:
         """On the tab Checks, switch between all names and problems. On other tabs, open Checks."""
@@ -287,7 +281,7 @@ class DashboardScreen(SourceScreen):
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Offer the keys of a row only while one is selected. Ledgers and clusters have no logs."""
         if action not in ("act", "inspect", "copy"):
-            return self._check_network_action(action, parameters)
+            return super().check_action(action, parameters)
         if not self.is_mounted:
             return False
         if self._tabs.current == "places":
@@ -326,113 +320,3 @@ class DashboardScreen(SourceScreen):
             if self.check_action(action, ()):
                 yield PaletteCommand(title, "page", getattr(self, f"action_{action}"))
         yield from super().places()
-
-    # ------------------------------------------------------------ the selected network
-
-    def _check_network_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer a key only if there is something to use it on."""
-        if action == "prompt":
-            return bool(self.source.diagnosis.findings)
-        if action == "ledger":
-            return self.source.has_nodes
-        if action in ("connect", "test_paths"):
-            return self.source.has_nodes and self._tools is not None
-        if action in ("menu", "manage"):
-            exists = any(state.has_nodes or state.name == "stopped" for state in self.source.states.values())
-            explains_absence = action == "manage" and not self.source.states
-            return (exists or explains_absence) and self.source.manage is not None and not self.source.readonly
-        if action == "adopt":
-            return self._tools is not None
-        return super().check_action(action, parameters)
-
-    @work(group="prompt", exclusive=True)
-    async def action_prompt(self) -> None:
-        """Show the findings as a prompt, so that the user can read it before copying it. Nothing is sent."""
-        snapshot, diagnosis = self.source.snapshot, self.source.diagnosis
-        if snapshot is not None:
-            with notify_errors(self.app, "The secrets to mask cannot be read"):
-                secret_values = await read_secret_values(snapshot, self.source.kubeconfig)
-                self.app.push_screen(CopyDialog(("Prompt", write_prompt(snapshot, diagnosis, secret_values))))
-
-    def action_menu(self) -> None:
-        name, snapshot = self.name_selected_network(), self.source.snapshot
-        if snapshot is not None and (actions := self._make_actions(name)) is not None:
-            actions.offer_menu(self.source.states[name], can_close=is_closable(snapshot.checks))
-
-    def action_manage(self, verb: str, name: str | None = None) -> None:
-        """Begin an action on the selected network, or on the one of this name."""
-        if not self.source.states:
-            self.notify("No network has been found yet.")
-        elif (actions := self._make_actions(name)) is not None:
-            getattr(actions, verb)()
-
-    def _make_actions(self, name: str | None) -> NetworkActions | None:
-        from bevel_tui.ui.wizard.network_actions import NetworkActions
-
-        if self._setup is None or (network := self._selected_network(name)) is None:
-            return None
-        return NetworkActions(self.app, self._setup, network, simulated=self.source.overview.simulated)
-
-    def _manage_place(self, verb: str, cluster: str, namespace: str | None) -> None:
-        if self.source.snapshot is not None:
-            self.action_manage(verb, find_network_name(self.source.snapshot, cluster, namespace))
-
-    def _selected_network(self, name: str | None = None) -> Network | None:
-        network = self.source.network(name or self.name_selected_network())
-        if network is None:
-            self.notify("This network's inventory cannot be read.", severity="warning")
-        return network
-
-    def action_test_paths(self) -> None:
-        """Test the connections between the clusters, after a question: the test starts pods."""
-        if self.source.readonly:
-            self.notify("The dashboard was started with --readonly and cannot start pods.", severity="warning")
-        elif self._tools is not None and (network := self._selected_network()) is not None:
-            text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
-            test = DialogButton("t", "Test", partial(self._test_paths, self._tools, network))
-            offer_answers(self.app, "Test the connections between the clusters?", text, NOT_NOW, test)
-        self.action_tab("checks")
-
-    @work(group="paths", exclusive=True, description="paths")
-    async def _test_paths(self, tools: CliCallbacks, network: Network) -> None:
-        self.notify("Testing the connections. This takes a few seconds.")
-        with notify_errors(self.app):
-            self.source.add_checks(await tools.test_paths(network))
-
-    def action_ledger(self) -> None:
-        from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
-
-        source = self.source
-        if (network := self._selected_network()) is not None:
-            simulated, pods = source.overview.simulated, not source.readonly
-            self.app.push_screen(LedgerScreen(network, kubeconfig=source.kubeconfig, simulated=simulated, pods=pods))
-
-    def action_connect(self) -> None:
-        from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
-
-        overview = self.source.overview
-        if self._tools is None or (network := self._selected_network()) is None:
-            return
-        gateways = {row.cluster: row.addresses for row in overview.clusters}
-        screen = ConnectionScreen(
-            self._tools, network, simulated=overview.simulated, gateways=gateways, kubeconfig=self.source.kubeconfig
-        )
-        self.app.push_screen(screen)
-
-    def action_adopt(self) -> None:
-        from bevel_tui.ui.dashboard.adoption_screen import AdoptionScreen
-
-        if self._tools is not None:
-            snapshot = self.source.snapshot
-            self.app.push_screen(AdoptionScreen(self._tools, _known_places(snapshot) if snapshot is not None else ()))
-
-
-def _known_places(snapshot: Snapshot) -> frozenset[tuple[str, str]]:
-    """(context, namespace) of all networks that the dashboard knows."""
-    contexts = {cluster.cluster: cluster.context for cluster in snapshot.clusters}
-    return frozenset(
-        (contexts.get(cluster, cluster), namespace)
-        for network in snapshot.networks
-        for cluster, namespaces in network.namespaces.items()
-        for namespace in namespaces
-    )

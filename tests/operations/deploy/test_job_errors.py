@@ -8,7 +8,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.operations.deploy.install.release_logs import JobErrors
+from bevel_tui.operations.deploy.install.job_errors import JobErrors
 from bevel_tui.records.steps import ObjectRef
 
 JOB = ObjectRef("batch/v1", "Job", "certs", "alpha")

@@ -36,7 +36,7 @@ from bevel_tui.clusters.state.lease import (
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.plan_diff import find_changes
 from bevel_tui.operations.deploy.run.event_log import Emitter, Journal
-from bevel_tui.operations.deploy.run.step_tools import workdir
+from bevel_tui.operations.deploy.run.workdir import workdir
 from bevel_tui.plan.decide.steps.release_digests import LENGTH, release_digest
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import LogLine, Notice

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.operations.deploy.install.earlier_failures import find_outdated_pods, find_stuck_pods
+from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods, find_stuck_pods
 from bevel_tui.records.objects import Pod, Workload
 
 

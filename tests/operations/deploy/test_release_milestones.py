@@ -8,7 +8,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.operations.deploy.install.release_objects import ReleaseParts
+from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
 from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Expected, ObjectRef, StepNeed

@@ -7,7 +7,8 @@ import base64
 import pytest
 
 from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, HeldCertificate, RenewedNode, find_refusal
-from bevel_tui.platforms.fabric.renewal.plan_renewal import build_renewal_job, identities, read_results
+from bevel_tui.platforms.fabric.renewal.identities import identities
+from bevel_tui.platforms.fabric.renewal.plan_renewal import build_renewal_job, read_results
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
     issue_again,

@@ -12,7 +12,7 @@ from textual.widgets import ContentSwitcher, DataTable, Input, Log, Tree
 from bevel_tui import locations
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import Finding
-from bevel_tui.ui.dashboard import overview_screen
+from bevel_tui.ui.dashboard import network_screen
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
@@ -230,7 +230,7 @@ async def test_the_copied_prompt_has_the_finding_and_no_secret(monkeypatch):
     async def read_secret_values(snapshot, kubeconfig):
         return ("hyperledger/besu:23.10.99",)
 
-    monkeypatch.setattr(overview_screen, "read_secret_values", read_secret_values)
+    monkeypatch.setattr(network_screen, "read_secret_values", read_secret_values)
     async with dashboard(Played(image_gone())) as (pilot, _):
         await press(pilot, "A", "enter")
         assert "POD-IMG-NOTFOUND" in pilot.app.clipboard

@@ -16,9 +16,10 @@ from bevel_tui.clusters.nodes.node_pods import NodePods, judge_pod
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.node_turns import wait_for_turn
-from bevel_tui.operations.deploy.install.release_objects import ReleaseParts
+from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
+from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_deleted_objects
-from bevel_tui.operations.deploy.install.wait_for_ledger import resume_ledger, take_ledger
+from bevel_tui.operations.deploy.install.wait_for_ledger import take_ledger
 from bevel_tui.operations.deploy.install.wait_until_ready import STOPPED_WAIT, ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold

@@ -11,9 +11,11 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.jobs import recreate_job
-from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures, OldFindings, find_outdated_pods
+from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures, OldFindings
+from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods
 from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs
-from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, ReleaseParts, find_workload
+from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
+from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.events import FindingRaised, ResourceChanged

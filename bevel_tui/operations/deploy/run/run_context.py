@@ -42,7 +42,7 @@ class Schedule:
     after: dict[str, tuple[str, ...]] = field(default_factory=dict)
     #: permits the stops of nodes; None if no running node changes
     stops: NodeStops | None = None
-    #: `wait_for_ledger` restarts the other nodes once, for all steps that wait for it
+    #: `reset_raft_leader` restarts the other nodes once, for all steps that wait for it
     leader_reset: asyncio.Lock = field(default_factory=asyncio.Lock)
     is_leader_reset: bool = False
 

@@ -1,22 +1,17 @@
-"""Fabric's module `contracts`: who calls which chaincode on which channel, and a chaincode's entry in the preset."""
+"""Fabric's module `contracts`: who calls which chaincode on which channel, and the results for users."""
 
 from __future__ import annotations
 
 import base64
 import json
-import os
-import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import Path
-
-from pydantic import ValidationError
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_client_files
 from bevel_tui.platforms.fabric.contracts.gateway import Committed, PeerGateway, open_gateway
-from bevel_tui.platforms.fabric.definitions.collections import parse_collections
-from bevel_tui.platforms.fabric.definitions.sources import locate_source, read_source, read_versions
+from bevel_tui.platforms.fabric.contracts.preset_entry import add_to_preset, choose_name
+from bevel_tui.platforms.fabric.definitions.sources import read_versions
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
@@ -28,14 +23,12 @@ from bevel_tui.platforms.fabric.names import (
     split_by_channel,
 )
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel
-from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.protobuf import encode, read_fields, read_number, read_text
 from bevel_tui.records.contracts import Contract, ContractCall, ContractEvent, ContractResult, ContractSource
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import DetailValue
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.preset_problem import format_path, printable
-from bevel_tui.records.text import text_files
+from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 __all__ = ["OPTIONS", "RUN_CLIENT", "add_to_preset", "deploy", "invoke", "list_contracts", "query", "read_client_files"]
@@ -44,8 +37,6 @@ OPTIONS = frozenset({"channel", "user", "transient", "endorsers", "registry", "c
 #: the peers' own chaincode that keeps the definitions, and a function that the contract API of every language has
 LIFECYCLE, METADATA = "_lifecycle", "org.hyperledger.fabric:GetMetadata"
 _NOT_RUN = "The sandbox does not run your code: it accepts every call, stores no data and returns nothing."
-#: the fields of an entry that a folder replaces
-_REPLACED = {"external", "repository", "version", "sequence", "indexes"}
 
 
 async def list_contracts(network: Network, access: ContractAccess) -> Sequence[Contract]:
@@ -62,7 +53,7 @@ async def list_contracts(network: Network, access: ContractAccess) -> Sequence[C
 
 async def deploy(network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
     """Report the definition that the channel has after a deployment."""
-    name = _choose_name(network, source)
+    name = choose_name(network, source)
     chaincode = next(one for one in chaincodes(read_versions(network)) if one.name == name)
     channel, organization = _choose_place(
         network, access, ContractCall(contract=name, channel=source.channel, organization=source.organization)
@@ -227,83 +218,3 @@ def decode_payload(payload: bytes) -> object:
         return json.loads(text, parse_constant=str) if text.lstrip()[:1] in ("{", "[") else text or None
     except (ValueError, RecursionError):
         return text
-
-
-def _choose_name(network: Network, source: ContractSource, preset_folder: Path | None = None) -> str:
-    """The stated name, that of the chaincode with this folder, or the folder's name in the form of a chaincode's."""
-    folder = source.path.resolve()
-    same = (one.name for one in chaincodes(network) if _has_source(one, folder, preset_folder))
-    return source.name or next(same, "") or re.sub(r"[^a-z0-9]+", "-", folder.name.lower()).strip("-")
-
-
-def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> Network:
-    """The network with this chaincode. Settings that the request omits stay as they are. Raises BevelError(USAGE)."""
-    name, settings = _choose_name(network, source, preset_folder), FabricView(network).platform
-    entries = {chaincode.name: chaincode for chaincode in settings.chaincodes}
-    folder = source.path.resolve()
-    keeps_source = name in entries and _has_source(entries[name], folder, preset_folder)
-    if name in entries and not source.name and not keeps_source:
-        raise BevelError(
-            Code.USAGE,
-            f"Network {network.name} has a chaincode {name} already, whose code is not in {printable(str(folder), 300)}.",
-            remedy=f"To add another chaincode, choose its name with --name. To replace the code of {name}, add: --name {name}",
-        )
-    fields = entries[name].model_dump(exclude_defaults=True, exclude=_REPLACED) if name in entries else {"name": name}
-    fields |= _read_request(network, source, name)
-    has_registry = network.registry is not None and bool(network.registry.server)
-    if source.default_registry and not has_registry:
-        fields.setdefault("registry", source.default_registry)
-    if preset_folder is None:
-        fields["source"] = str(folder)
-    elif not keeps_source:
-        fields["source"] = _make_relative(folder, preset_folder.resolve())
-    entries[name] = _validate_entry(name, fields, preset_folder)
-    read_source(entries[name])
-    if entries[name].registry is None and not has_registry:
-        remedy = "Add --registry HOST/PATH with a registry that you can push to and that the clusters can pull from."
-        raise BevelError(Code.USAGE, f"The preset names no registry for the image of chaincode {name}.", remedy=remedy)
-    return network.model_copy(update={"platform": settings.model_copy(update={"chaincodes": tuple(entries.values())})})
-
-
-def _validate_entry(name: str, fields: Mapping[str, object], preset_folder: Path | None) -> Chaincode:
-    try:
-        return Chaincode.model_validate(fields, context=preset_folder)
-    except ValidationError as error:
-        details = tuple(f"{format_path(problem['loc'])}: {problem['msg']}" for problem in error.errors())
-        remedy = "Correct the options. A name has up to 28 lower-case letters, digits and dashes; set it with --name."
-        message = f"A preset cannot have this chaincode {printable(name)}."
-        raise BevelError(Code.USAGE, message, details=details, remedy=remedy) from None
-
-
-def _has_source(chaincode: Chaincode, folder: Path, preset_folder: Path | None) -> bool:
-    return chaincode.source is not None and locate_source(chaincode, preset_folder).resolve() == folder
-
-
-def _read_request(network: Network, source: ContractSource, name: str) -> dict[str, object]:
-    """The fields that the request states. A channel is added to those that the chaincode has."""
-    stated = {"registry": source.registry.rstrip("/"), "endorsement": source.policy, "init": source.arguments}
-    fields: dict[str, object] = {key: value for key, value in stated.items() if value}
-    channels = next((chaincode.channels for chaincode in chaincodes(network) if chaincode.name == name), ())
-    if source.channel and source.channel not in channels:
-        fields |= (
-            {"channel": None, "channels": (*channels, source.channel)} if channels else {"channel": source.channel}
-        )
-    if source.collections is not None:
-        try:
-            fields["collections"] = parse_collections(
-                text_files.decode(text_files.read_bytes(source.collections, 1 << 20)), list_stated_ids(network)
-            )
-        except (OSError, ValueError, text_files.TooLargeError, text_files.NotTextError) as error:
-            message = f"{source.collections} does not describe private data collections of this network: {error}."
-            raise BevelError(
-                Code.USAGE, message, remedy="Specify a file in the format of Fabric's collections_config.json."
-            ) from None
-    return fields
-
-
-def _make_relative(folder: Path, preset_folder: Path) -> str:
-    try:
-        path = Path(os.path.relpath(folder, preset_folder)).as_posix()
-    except ValueError:  # another drive of Windows
-        return str(folder)
-    return path if path.startswith(".") else f"./{path}"

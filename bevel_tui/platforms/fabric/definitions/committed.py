@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from bevel_tui.platforms.common.permanent_facts import Installed
@@ -146,10 +146,18 @@ def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mappi
 
 
 def dump_definition(definition: Definition) -> dict[str, object]:
-    """The definition as data for JSON."""
+    """The definition as data for JSON. It names each field, so that a new one does not change the stored format."""
     return {
-        **{entry.name: getattr(definition, entry.name) for entry in fields(definition)},
+        "sequence": definition.sequence,
+        "first": definition.first,
+        "version": definition.version,
+        "endorsement": definition.endorsement,
         "collections": [one.model_dump(mode="json", exclude_defaults=True) for one in definition.collections],
+        "needs_init": definition.needs_init,
+        "organizations": definition.organizations,
+        "package": definition.package,
+        "init": definition.init,
+        "state": definition.state,
         "replaces": definition.replaces and dump_definition(definition.replaces),
     }
 

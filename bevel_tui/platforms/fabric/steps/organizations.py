@@ -1,11 +1,7 @@
-"""Steps for one Fabric organization: CA, orderers, peers, and the handoffs to its peers.
-
-Its X.509 subject goes into the charts in two formats, each escaped for its place.
-"""
+"""Steps for one Fabric organization: CA, orderers, peers, and the handoffs to its peers."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -24,6 +20,7 @@ from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_role
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import FabricUser
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
+from bevel_tui.platforms.fabric.steps.subjects import ca_subject, component_subject
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, SecretValue, Step
 
@@ -31,8 +28,6 @@ from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseSte
 CERTIFICATE_WAIT = {"retries": 300, "sleepTimeAfterError": 1}
 MSP_KEYS = ("admincerts", "cacerts", "keystore", "signcerts", "tlscacerts")
 _ORDERER_CA_FILE = "files/orderer.crt"
-#: characters with a meaning inside double quotes in Bash
-_SHELL = re.compile(r'[\\"$`]')
 
 
 def shares_storage_class(network: Network, organization: Organization, peer: str) -> Organization | None:
@@ -309,33 +304,3 @@ class Organizations(FabricView):
             self.step_id(source, self.of_role(source, "orderer")[0].name),
             key="cacert",
         )
-
-
-def component_subject(organization: Organization) -> str:
-    """The value for ``certs.orgData.componentSubject``. The chart puts it between double quotes into a script, which
-    passes it to fabric-ca-client as a CSV list."""
-    pairs = (part.partition("=") for part in read_subject(organization).split(","))
-    parts = [f"{key.strip().upper()}={value.strip()}" for key, _, value in pairs]
-    csv_text = ",".join('"{}"'.format(part.replace('"', '""')) if '"' in part else part for part in parts)
-    return _SHELL.sub(lambda char: f"\\{char[0]}", csv_text)
-
-
-def ca_subject(organization: Organization) -> str:
-    r"""The value for ``server.subject``: ``/C=../L=../O=..`` for openssl, with ``\`` before a slash that does not
-    start a part.
-
-    ``L`` can have the form latitude/longitude/town; only the town is used. The chart puts the text between double
-    quotes into YAML, as the value of an environment variable.
-    """
-    parts = [part.partition("=") for part in read_subject(organization).split(",")]
-    attributes = {key.strip().upper(): value.strip() for key, _, value in parts}
-    if "L" in attributes:
-        attributes["L"] = attributes["L"].rpartition("/")[2]
-    attributes.setdefault("ST", attributes.get("L", "London"))
-    for_openssl = "".join(
-        f"/{key}=" + re.sub(r"[\\/+]", r"\\\g<0>", attributes[key])
-        for key in ("C", "ST", "L", "O", "OU")
-        if key in attributes
-    )
-    for_kubernetes = for_openssl.replace("$", "$$")  # which reads $(NAME) in values
-    return re.sub(r'[\\"]', r"\\\g<0>", for_kubernetes)

@@ -1,0 +1,83 @@
+"""Create deleted Secrets and ConfigMaps again from the running pods that mount them.
+
+After the deletion of such an object, the kubelet leaves its files in running pods as they are. Their copy ends with the pod.
+[kubernetes: pkg/volume/secret/secret.go, pkg/volume/configmap/configmap.go]
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Mapping
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.exec_streams import CommandFailed
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.decide.steps.lost_objects import find_deleted, find_derived_objects
+from bevel_tui.plan.running.mounted_objects import MountedObject
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.shell import kubectl
+
+
+async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
+    """Create deleted Secrets and ConfigMaps again, from running pods or from other keys. Raises ApiError and BevelError."""
+    is_installed = ctx.decisions[step.id].action == "none"
+    for copy in await ctx.evaluate(lambda now: find_deleted(now.running, step)) if is_installed else ():
+        await _create_object(ctx, step, copy.ref, await _read_files(ctx.access(step), copy), f"pod {copy.pod}")
+    for derived in await ctx.evaluate(lambda now: find_derived_objects(now.running, ctx.network.platform.type, step)):
+        files = {key: text.encode() for key, text in derived.data.items()}
+        await _create_object(ctx, step, derived.ref, files, derived.source)
+
+
+async def _create_object(
+    ctx: RunContext, step: ReleaseStep, ref: ObjectRef, files: Mapping[str, bytes], source: str
+) -> None:
+    if ref.kind == "Secret":
+        files = {key: base64.b64encode(content) for key, content in files.items()}
+    document = {
+        "apiVersion": "v1",
+        "kind": ref.kind,
+        "metadata": {"name": ref.name, "namespace": ref.namespace},
+        "data": {key: content.decode(errors="replace") for key, content in files.items()},
+    }
+    if await create_missing(ctx.access(step).client, document):
+        ctx.notify(
+            step, f"{ref.kind} {ref.namespace}/{ref.name} was deleted. bevel-tui is recreating it from {source}."
+        )
+
+
+async def _read_files(access: ConnectedCluster, copy: MountedObject) -> dict[str, bytes]:
+    """Return the files of an object by data key. Raises ApiError, and BevelError if a necessary one cannot be read."""
+    data = {}
+    for key, path in copy.paths.items():
+        try:
+            data[key] = await _read_file(access.client, copy, path)
+        except CommandFailed as failure:
+            if key in copy.necessary_keys:
+                raise _unreadable_error(access, copy, str(failure)) from None
+        except ApiError as error:
+            if error.status != 403:
+                raise
+            raise _unreadable_error(access, copy, error.message) from None
+    return data
+
+
+async def _read_file(client: ClusterClient, copy: MountedObject, path: str) -> bytes:
+    content = b""
+    async with client.exec(str(copy.ref.namespace), copy.pod, copy.container, ("cat", path)) as stream:
+        while piece := await stream.read():
+            content += piece
+    return content
+
+
+def _unreadable_error(access: ConnectedCluster, copy: MountedObject, reason: str) -> BevelError:
+    return BevelError(
+        Code.STEP_FAILED,
+        f"{copy.ref.kind} {copy.ref.namespace}/{copy.ref.name} was deleted. Pod {copy.pod} still has its files, but they "
+        f"cannot be read: {reason}",
+        remedy=f"Save the files before you restart the pod: {kubectl(access.context, copy.ref.namespace)} exec "
+        f"{copy.pod} -c {copy.container} -- cat {next(iter(copy.paths.values()))}",
+    )

@@ -1,0 +1,31 @@
+"""Give each route on a Gateway the name of its listener. Only the Gateway knows it, so a plan without clusters has none."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.plan import route_chart
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.running import Forbidden, UnknownKind, apply_to_each
+from bevel_tui.records.gateways.facts import GATEWAY_API
+from bevel_tui.records.gateways.listeners import find_carrier
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+
+
+def name_listeners(proposal: Proposal) -> Proposal:
+    """Give each route the name of its listener, which only its Gateway knows. If that is forbidden, it names only the port."""
+    if proposal.network.gateway.type != "gateway-api":
+        return proposal
+
+    def name(step: Step) -> Step:
+        if not isinstance(step, ReleaseStep) or not step.managed or not route_chart.list_needs(step):
+            return step
+        namespace, _, gateway_name = step.values["gateway"].partition("/")
+        ref = ObjectRef(GATEWAY_API, "Gateway", gateway_name, namespace)
+        try:
+            gateway = proposal.running.get_if_connected(step.cluster, ref)
+        except (Forbidden, UnknownKind):
+            return step
+        return route_chart.name_listeners(step, lambda need: (find_carrier(gateway or {}, need) or {}).get("name"))
+
+    return replace(proposal, plan=replace(proposal.plan, steps=tuple(apply_to_each(name, proposal.plan.steps))))

@@ -1,0 +1,115 @@
+"""The identities in the Secrets of a Fabric organization, without their keys.
+
+During a renewal, a Secret contains the old certificate beside the new one until the new one is proved. A later run
+uses this to find interrupted renewals.
+"""
+
+from __future__ import annotations
+
+import base64
+import re
+from collections.abc import Iterable, Iterator, Mapping
+
+from bevel_tui.platforms.common.renewal.renewal_records import (
+    BEFORE,
+    EARLIER_SERIALS,
+    USER_STATE,
+    AuthorityCopy,
+    EnrolledIdentity,
+    HeldCertificate,
+    Identities,
+    replaced_by,
+    subject_values,
+)
+from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
+from bevel_tui.records.objects import KubeObject, MutableObject
+from bevel_tui.records.renewal import Role
+
+CA_SECRET = CA_CERTS
+#: suffix of a Secret's name -> (certificate, its key, profile at the CA)
+_KINDS = {
+    "-msp": (("signcerts", "keystore", ""),),
+    "-tls": (("servercrt", "serverkey", "tls"), ("clientcrt", "clientkey", "tls")),
+}
+#: where the Secrets of nodes and persons contain the CA's certificate
+_AUTHORITIES = ("cacerts", "tlscacerts", "cacrt")
+#: OU in the CA's certificates -> role (hyperledger/fabric-ca: lib/serverenroll.go, setRequestOUs)
+_ROLES: Mapping[str, Role] = {"admin": "administrator", "client": "user", "orderer": "orderer", "peer": "peer"}
+#: persons first, because requests to orderers need a valid administrator
+_ORDER: tuple[Role, ...] = ("administrator", "user", "orderer", "peer")
+
+
+def identities(secrets: Iterable[MutableObject]) -> Identities:
+    """Find the identities in a namespace's Secrets (as returned by the API). Secret values are not kept."""
+    held: dict[str, list[HeldCertificate]] = {}
+    administrators: dict[str, bytes] = {}
+    copies: dict[str, list[AuthorityCopy]] = {}
+    annotations: dict[str, Mapping[str, str]] = {}
+    ca, ca_before = b"", None
+    for secret in secrets:
+        data, view = secret.pop("data", None) or {}, KubeObject(secret)
+        name, owner = view.name, view.name[:-4]
+        annotations[name] = view.annotations
+        if name == CA_SECRET:
+            ca, ca_before = _decode_certificate(data, "tls.crt"), _decode_replaced(data, "tls.crt")
+        for certificate in _read_held(name, data):
+            held.setdefault(owner, []).append(certificate)
+        copies.setdefault(owner, []).extend(_read_copies(name, data))
+        if name.endswith("-msp") and (pem := _decode_certificate(data, "admincerts")):
+            administrators[name] = pem
+        data.clear()
+    known_identities = []
+    for owner, certificates in held.items():
+        outdated = _select_outdated(copies[owner], ca)
+        if identity := _make_identity(owner, tuple(certificates), outdated, annotations[certificates[0].secret]):
+            known_identities.append(identity)
+    known_identities.sort(key=lambda entry: (_ORDER.index(entry.role), entry.name))
+    return Identities(ca, tuple(known_identities), administrators, ca_before)
+
+
+def _read_held(secret: str, data: Mapping[str, str]) -> Iterator[HeldCertificate]:
+    for certificate, key, profile in _KINDS.get(secret[-4:], ()):
+        if key in data and (pem := _decode_certificate(data, certificate)):
+            yield HeldCertificate(secret, certificate, key, profile, pem, _decode_replaced(data, certificate))
+
+
+def _read_copies(secret: str, data: Mapping[str, str]) -> Iterator[AuthorityCopy]:
+    for key in _AUTHORITIES:
+        if pem := _decode_certificate(data, key):
+            yield AuthorityCopy(secret, key, pem, _decode_replaced(data, key))
+
+
+def _select_outdated(copies: Iterable[AuthorityCopy], ca: bytes) -> tuple[AuthorityCopy, ...]:
+    return tuple(copy for copy in copies if copy.before or replaced_by(copy.pem, ca))
+
+
+def _decode_replaced(data: Mapping[str, str], key: str) -> bytes | None:
+    return _decode_certificate(data, key + BEFORE) or None
+
+
+def _make_identity(
+    name: str,
+    certificates: tuple[HeldCertificate, ...],
+    authorities: tuple[AuthorityCopy, ...],
+    marks: Mapping[str, str],
+) -> EnrolledIdentity | None:
+    try:
+        certificate = certificates[0].parsed
+    except ValueError:
+        return None
+    role = next((_ROLES[unit] for unit in subject_values(certificate, "OU") if unit in _ROLES), None)
+    enrolment = next(iter(subject_values(certificate, "CN")), "")
+    if not role or not enrolment:
+        return None
+    earlier_serials = frozenset(int(text, 16) for text in re.findall("[0-9a-f]+", marks.get(EARLIER_SERIALS, "")))
+    return EnrolledIdentity(
+        name, enrolment, role, certificates, authorities, marks.get(USER_STATE, ""), earlier_serials
+    )
+
+
+def _decode_certificate(data: Mapping[str, str], key: str) -> bytes:
+    try:
+        content = base64.b64decode(data.get(key) or "")
+    except ValueError:
+        return b""
+    return content if b"BEGIN CERTIFICATE" in content else b""
