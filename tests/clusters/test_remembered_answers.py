@@ -6,6 +6,7 @@ import pytest
 
 from bevel_tui.clusters.kube.guarded_client import GuardedClient
 from bevel_tui.clusters.remembered_answers import remember_answers
+from bevel_tui.clusters.wait_until_gone import until_gone
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 
@@ -64,6 +65,26 @@ async def test_a_watched_change_lets_the_client_ask_again(cluster):
             elif obj["metadata"]["name"] == REF.name:
                 break
         assert await client.get(REF) is not None
+
+
+async def test_a_wait_notices_a_deletion_after_the_remembered_answer(cluster):
+    client, _, _ = cluster
+    await client.create({**SETTINGS, "metadata": {**SETTINGS["metadata"], "finalizers": ["example.test/slow"]}})
+    await client.delete(REF)
+    # this task is outside the reading, like the controller that removes the finalizer
+    is_read = asyncio.Event()
+
+    async def finalize():
+        await is_read.wait()
+        await client.patch(REF, {"metadata": {"finalizers": None}})
+
+    finalizing = asyncio.create_task(finalize())
+    with remember_answers():
+        assert await client.get(REF) is not None
+        is_read.set()
+        await finalizing
+        await asyncio.wait_for(until_gone(client, REF), 20)
+        assert await client.get(REF) is None
 
 
 async def test_old_answers_and_those_of_other_readings_are_forgotten(cluster):
