@@ -60,6 +60,21 @@ async def lose(scene: Scene, *, new_address: bool = False) -> int:
     return max(height for height, _ in blocks(scene, "west").values())
 
 
+async def isolate_member(scene: Scene) -> None:
+    """Start the member again while the validators' names have no record, so that it never dials them."""
+    scene.world.names.remove("*.east.example.test", "A")
+    west = scene.world.sites[scene.network.cluster("west").context]
+    member = ("Pod", "carrier-bes", "besu-node-member-carrier-1-0")
+    former_uid = west.view.get(*member)["metadata"]["uid"]
+
+    def find_new_member():
+        pod = west.view.get(*member)
+        return pod if pod and pod["metadata"]["uid"] != former_uid and is_ready(pod) else None
+
+    await west.client.delete(ObjectRef("v1", "Pod", member[2], member[1]))
+    await west.view.until(["Pod"], find_new_member)
+
+
 def waits(events: list[Any]) -> set[str]:
     """The validators for whose ledger others waited."""
     told = (words for event in events if event.type == "step-waiting" for words in event.waiting_for)
@@ -85,21 +100,10 @@ async def test_restored_validators_take_the_ledger_of_the_others(scene: Scene) -
 
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_validators_wait_until_the_others_reach_them(scene: Scene) -> None:
-    """The member has started while the validators' names had no record, so it never dials them."""
     assert ended(await scene.deploy())[0] == 0
     ((_, first),) = blocks(scene, "west").values()
     await lose(scene, new_address=True)
-    scene.world.names.remove("*.east.example.test", "A")
-    west = scene.world.sites[scene.network.cluster("west").context]
-    member = ("Pod", "carrier-bes", "besu-node-member-carrier-1-0")
-    former_uid = west.view.get(*member)["metadata"]["uid"]
-
-    def find_new_member():
-        pod = west.view.get(*member)
-        return pod if pod and pod["metadata"]["uid"] != former_uid and is_ready(pod) else None
-
-    await west.client.delete(ObjectRef("v1", "Pod", member[2], member[1]))
-    await west.view.until(["Pod"], find_new_member)
+    await isolate_member(scene)
     events = await scene.deploy(network=impatient(scene.network))
     code, reasons = ended(events)
     assert (code, waits(events)) == (1, {"validator-1", "validator-2"})
@@ -120,10 +124,11 @@ async def test_a_new_ledger_begins_if_the_user_allows_it(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0
     ((_, first),) = blocks(scene, "west").values()
     await lose(scene, new_address=True)
+    await isolate_member(scene)
     events = await scene.deploy(allow_destructive=("genesis",), check=False)
     assert (ended(events)[0], waits(events)) == (0, set())
     await scene.world.clock.sleep(30)
-    assert first not in {block for _, block in blocks(scene, "east").values()}
+    assert all(height > 0 and block != first for height, block in blocks(scene, "east").values())
     assert {block for _, block in blocks(scene, "west").values()} == {first}
 
 

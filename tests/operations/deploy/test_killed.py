@@ -9,9 +9,11 @@ from __future__ import annotations
 import copy
 from pathlib import Path
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
+from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.load import load
 from bevel_tui.plan.decide.repair_table import TABLE, find_situation, hooks_of
@@ -136,6 +138,8 @@ def test_next_run_completes_after_a_kill_at_any_event(preset: str, monkeypatch: 
     network = load(preset)
     for name in references(network):
         monkeypatch.setenv(name, f"canary-{name}")
+    # clusters in memory have no gateways and no name servers, so a probe would ask those of this machine
+    monkeypatch.setattr(NodeReader, "_ask", AsyncMock(return_value=[]))
     plan = planned(network)
     undisturbed = PresetWorld(network, plan)
     recording = Recording.of(undisturbed)
