@@ -22,6 +22,7 @@ def command() -> None:
     Examples:
       bevel-tui sandbox up --preset besu-haproxy
       bevel-tui sandbox up --clusters 3 --speed 20
+      bevel-tui sandbox up --imitate k3s
     """
 
 
@@ -45,6 +46,13 @@ def command() -> None:
     ),
 )
 @click.option(
+    "--imitate",
+    "imitations",
+    metavar="NAME[:CONTEXT]",
+    multiple=True,
+    help="A kind of cluster to imitate, such as k3s, in all contexts or in those that match CONTEXT. Can be repeated.",
+)
+@click.option(
     "--certificate-age",
     type=options.Period(),
     default="0d",
@@ -53,11 +61,19 @@ def command() -> None:
         "Age of a Fabric network's certificates immediately after deployment. For example, with 340d, they expire in 25 days."
     ),
 )
-def up(clusters: int | None, preset: str | None, speed: float, faults: tuple[str, ...], certificate_age: float) -> None:
+def up(
+    clusters: int | None,
+    preset: str | None,
+    speed: float,
+    faults: tuple[str, ...],
+    imitations: tuple[str, ...],
+    certificate_age: float,
+) -> None:
     """Keep simulated clusters running until you press Ctrl+C. The command prints the path to their kubeconfig."""
     if clusters is not None and preset is not None:
         raise click.UsageError("--clusters and --preset cannot be used together.")
     from bevel_tui.sandbox.faults.inject import parse_fault
+    from bevel_tui.sandbox.imitations.catalogue import parse_imitation
     from bevel_tui.sandbox.process import run_foreground
 
     for fault in faults:
@@ -68,6 +84,8 @@ def up(clusters: int | None, preset: str | None, speed: float, faults: tuple[str
         network = api.load(preset)
         contexts = list(dict.fromkeys(cluster.context for cluster in network.clusters))
         domains = [cluster.domain for cluster in network.clusters if cluster.domain]
+    for imitation in imitations:
+        parse_imitation(imitation, contexts)
 
     def ready(kubeconfig: Path) -> None:
         sys.stdout.write(f"{kubeconfig}\n")
@@ -80,13 +98,25 @@ def up(clusters: int | None, preset: str | None, speed: float, faults: tuple[str
             f"  {in_context('kubectl --context CONTEXT get nodes', contexts[0])}\n"
             f"  {deploy}\n"
         )
+        if imitations:
+            sys.stderr.write(f"Imitating: {', '.join(imitations)}\n")
         if faults:
             sys.stderr.write(f"Active faults: {', '.join(faults)}\n")
 
     sys.stderr.write(f"Starting {plural(len(contexts), 'simulated cluster')}. This takes a few seconds.\n")
     sys.stderr.flush()
     age = certificate_age / 86400
-    asyncio.run(run_foreground(contexts, speed=speed, domains=domains, faults=faults, certificate_age=age, ready=ready))
+    asyncio.run(
+        run_foreground(
+            contexts,
+            speed=speed,
+            domains=domains,
+            faults=faults,
+            imitations=imitations,
+            certificate_age=age,
+            ready=ready,
+        )
+    )
 
 
 @command.command("faults")
@@ -97,3 +127,14 @@ def list_faults() -> None:
     width = max(len(fault.name) for fault in FAULTS)
     for fault in FAULTS:
         sys.stdout.write(f"{fault.name:<{width}}  {fault.code:<18}  {fault.what}\n")
+
+
+@command.command("imitations")
+def print_imitations() -> None:
+    """List the kinds of clusters that a sandbox can imitate."""
+    from bevel_tui.sandbox.imitations.catalogue import list_imitations
+
+    imitations = list_imitations()
+    width = max(len(imitation.name) for imitation in imitations)
+    for imitation in imitations:
+        sys.stdout.write(f"{imitation.name:<{width}}  {imitation.description}\n")

@@ -75,17 +75,20 @@ async def serve(
     state_dir: Path | None = None,
     domains: Sequence[str] = (),
     faults: Sequence[str] = (),
+    imitations: Sequence[str] = (),
     certificate_age: float = 0.0,
 ) -> AsyncIterator[RunningSandbox]:
     """Run simulated clusters and all other parts of the sandbox until the context ends. `faults` (`NAME[:TARGET]`)
-    are active from the start. `certificate_age` is the age in days of a ledger's new certificates.
+    and `imitations` (`NAME[:CONTEXT]`) are active from the start. `certificate_age` is the age in days of a ledger's
+    new certificates.
 
-    Raises BevelError(USAGE) for an unknown fault, and BevelError(SANDBOX) if the sandbox cannot start.
+    Raises BevelError(USAGE) for an unknown fault or imitation, and BevelError(SANDBOX) if the sandbox cannot start.
     """
     from bevel_tui.clusters.kube.client import KubeClient
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
     from bevel_tui.sandbox.assembly import SandboxRuntime
     from bevel_tui.sandbox.faults.inject import activate_fault
+    from bevel_tui.sandbox.imitations.catalogue import apply_imitation
     from bevel_tui.sandbox.workloads.commands import run_command
 
     async with AsyncExitStack() as stack:
@@ -110,6 +113,8 @@ async def serve(
             for name, server in servers.items():
                 server.commands = partial(run_command, runtime.world, name)
                 server.connect_pod = partial(runtime.gateways.connect_pod, name)
+            for imitation in imitations:
+                await apply_imitation(runtime.world, servers, imitation)
             for fault in faults:
                 await activate_fault(runtime.world, servers, fault)
             kubeconfig = write_kubeconfig(servers.values(), folder / "kubeconfig")
@@ -125,6 +130,7 @@ async def run_foreground(
     state_dir: Path | None = None,
     domains: Sequence[str] = (),
     faults: Sequence[str] = (),
+    imitations: Sequence[str] = (),
     certificate_age: float = 0.0,
     ready: Callable[[Path], None],
     follow_parent: bool = False,
@@ -147,7 +153,13 @@ async def run_foreground(
         _follow_stdin(loop, end)
     specs = [ClusterSpec(context) for context in contexts]
     served = serve(
-        specs, speed=speed, state_dir=state_dir, domains=domains, faults=faults, certificate_age=certificate_age
+        specs,
+        speed=speed,
+        state_dir=state_dir,
+        domains=domains,
+        faults=faults,
+        imitations=imitations,
+        certificate_age=certificate_age,
     )
     async with served as running:
         ready(running.kubeconfig)

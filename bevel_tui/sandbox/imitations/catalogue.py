@@ -1,0 +1,44 @@
+"""The imitations by name, for `sandbox up --imitate`. Each module of this package lists its own in `IMITATIONS`."""
+
+from __future__ import annotations
+
+import fnmatch
+import pkgutil
+from collections.abc import Mapping, Sequence
+from importlib import import_module
+
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.sandbox import imitations
+from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
+from bevel_tui.sandbox.imitations.imitation import Imitation
+from bevel_tui.sandbox.workloads.shared_state import World
+
+
+def list_imitations() -> list[Imitation]:
+    """Return all imitations, sorted by name."""
+    modules = [
+        import_module(f"{imitations.__name__}.{each.name}") for each in pkgutil.iter_modules(imitations.__path__)
+    ]
+    found = [imitation for module in modules for imitation in getattr(module, "IMITATIONS", ())]
+    return sorted(found, key=lambda imitation: imitation.name)
+
+
+def parse_imitation(text: str, contexts: Sequence[str]) -> tuple[Imitation, list[str]]:
+    """Parse ``NAME[:CONTEXT]`` into the imitation and the contexts that it applies to. Raises BevelError(USAGE)."""
+    name, _, pattern = text.partition(":")
+    imitation = next((each for each in list_imitations() if each.name == name), None)
+    if imitation is None:
+        message = f"There is no imitation {name!r}."
+        raise BevelError(Code.USAGE, message, remedy="`bevel-tui sandbox imitations` lists them.")
+    matching_contexts = fnmatch.filter(contexts, pattern or "*")
+    if not matching_contexts:
+        message = f"There is no context {pattern!r} for the imitation {name}."
+        raise BevelError(Code.USAGE, message, remedy=f"Use one of these: {', '.join(contexts)}.")
+    return imitation, matching_contexts
+
+
+async def apply_imitation(world: World, servers: Mapping[str, SimulatedCluster], text: str) -> None:
+    """Apply ``NAME[:CONTEXT]`` to the clusters of a running sandbox. Raises BevelError(USAGE)."""
+    imitation, contexts = parse_imitation(text, list(servers))
+    for context in contexts:
+        await imitation.apply(world, world.sites[context], servers[context])
