@@ -81,7 +81,8 @@ async def save_volumes(
     ``snapshot`` as VolumeSnapshots where the storage driver has them.
 
     Returns the backup that names them: seal it, call `publish_volumes`, then write it. `releases` limits it to these nodes;
-    `tell` hears what is done, in sentences. Raises BevelError; every node runs then.
+    `tell` hears what is done, in sentences. Nodes that are stopped already are saved too, and stay stopped.
+    Raises BevelError, also if a volume is missing; the nodes that it stopped are running again then.
     """
     (saved,) = await save_network_volumes(
         network, [backup], recipients, folder, method=method, releases=releases, kubeconfig=kubeconfig, tell=tell
@@ -104,7 +105,8 @@ async def save_network_volumes(
     """As `save_volumes`, for several organizations at the same time, as far as consensus and endorsement allow.
 
     `on_failure` gets the name and the error of each organization whose volumes cannot be saved, and its backup is returned
-    without volumes. Without it, or after an error that concerns all, BevelError is raised and no file remains.
+    without volumes, or with the remaining ones if only some claims are missing. Without it,
+    or after an error that concerns all, BevelError is raised and no file remains.
     """
     from bevel_tui.operations.backup.save_volumes import save
 

@@ -136,7 +136,7 @@ def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell
         tell(f"{location}: volume {volume.name}{size}")
     for gap in describe_gaps(network, backup):
         warn(gap)
-    if unsaved_volumes(network, backup):
+    if options.volumes == "none" and unsaved_volumes(network, backup):
         warn("To save volumes, add: --volumes copy")
 
 

@@ -40,7 +40,7 @@ from bevel_tui.cli.common.signals import cancel_on_signals
     type=click.Choice(["none", "snapshot", "copy"]),
     default="none",
     show_default=True,
-    help="Also save the nodes' volumes, stopping each node for its copy. Volumes are saved as VolumeSnapshots (if the storage driver "
+    help="Also save the nodes' volumes, stopping each running node for its copy. Volumes are saved as VolumeSnapshots (if the storage driver "
     "supports them) or as encrypted copies of the files.",
 )
 @click.option(
@@ -72,7 +72,7 @@ def command(
     be recovered that way. To back up that data as well, add `--volumes copy`. Without that option, the command changes
     nothing in the clusters.
 
-    A backup never overwrites an earlier one. If an organization or a key is missing, the command saves everything else and exits
+    A backup never overwrites an earlier one. If an organization, a key or a requested volume is missing, the command saves everything else and exits
     with an error.
 
     \b
@@ -89,7 +89,7 @@ def command(
     network = options.load_deployed(preset)
     keys = read_recipients(recipients)  # a wrong key is reported before any cluster is asked
     if volumes != "none":
-        stopped_nodes = ", ".join(releases) or "each node with volumes"
+        stopped_nodes = ", ".join(releases) or "each running node with volumes"
         place = f"network {network.name} in {describe_contexts(network)}"
         own_nodes = [node for node in list_stoppable_nodes(network) if node.managed]
         pauses = list_pauses(network, [node.id for node in own_nodes if not releases or node.release in releases])

@@ -25,7 +25,7 @@ _SETTLING = 45.0
 _READING = {"plan", "status", "diagnose", "export", "adopt"}
 
 _STOPS_NODE = re.compile(r"restart|stop|remov|delet|replac|leave", re.IGNORECASE)
-_STOPS_ANY_NODE = re.compile(r"restarts? (the nodes|all validators)|nodes restart|Stop each node")
+_STOPS_ANY_NODE = re.compile(r"restarts? (the nodes|all validators)|nodes restart|Stop each running node")
 #: a part of a pod's name, and what a user calls several such nodes
 _ROLES = {
     "ca-server": "CAs",

@@ -54,11 +54,11 @@ async def restart_node(node: NodePods, seconds: float = _WORKS) -> None:
 async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:
     """Stop a node, return the result of `work`, and start the node in any case. If it worked before, wait until it does again.
 
-    Raises StartedByOthers, BevelError, ApiError, and the errors of `work`.
+    Workloads that have no replicas stay untouched. Raises StartedByOthers, BevelError, ApiError, and the errors of `work`.
     """
     has_worked = _are_ready(node, await read_pods(node))
     try:
-        for workload, count in node.replicas.items():
+        for workload, count in _list_running_workloads(node):
             await _scale(node, workload, 0, str(count))
         try:
             async with asyncio.timeout(_GONE):
@@ -87,8 +87,12 @@ async def _work_unless_started(node: NodePods, work: Callable[[], Awaitable[T]])
 
 async def start_node(node: NodePods) -> None:
     """Give a stopped node its pods again, without waiting for them. Raises ApiError."""
-    for workload, count in node.replicas.items():
+    for workload, count in _list_running_workloads(node):
         await _scale(node, workload, count, None)
+
+
+def _list_running_workloads(node: NodePods) -> list[tuple[ObjectRef, int]]:
+    return [(workload, count) for workload, count in node.replicas.items() if count]
 
 
 async def _scale(node: NodePods, workload: ObjectRef, count: int, label: str | None) -> None:

@@ -18,18 +18,20 @@ from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
-from bevel_tui.operations.backup.decide.decide_restored_volumes import (
-    RestoredVolumes,
-    decide_restored_volumes,
-    list_pull_secrets,
-)
+from bevel_tui.operations.backup.decide.decide_restored_volumes import RestoredVolumes, decide_restored_volumes
+from bevel_tui.operations.backup.decide.pull_secrets import list_pull_secrets
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt
-from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
+from bevel_tui.operations.backup.volume_pod import (
+    CONCURRENT_PODS,
+    build_pull_secret,
+    delete_leftover_pods,
+    run_volume_pod,
+)
 from bevel_tui.operations.backup.volume_snapshots import claim_from, import_snapshot
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
 from bevel_tui.records.objects import KubeObject, Object
-from bevel_tui.records.steps import ObjectRef, SecretStep
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
 
@@ -90,7 +92,7 @@ async def execute(proposal: RestoredVolumes, run: _VolumeRestore) -> None:
     for note in proposal.notes:
         run.tell(note)
     for step in proposal.pull_secrets:
-        await create_missing(client, _build_pull_secret(run.network, step))
+        await create_missing(client, build_pull_secret(run.network, step))
     for temporary_class in proposal.temporary_classes:
         await create_missing(client, temporary_class)
     await _restore_volumes(run, proposal.missing)
@@ -151,12 +153,6 @@ async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> 
                     await stream.read()
             ref = ObjectRef("v1", "PersistentVolumeClaim", volume.name, volume.namespace)
             await run.access.client.patch(ref, completion)
-
-
-def _build_pull_secret(network: Network, step: SecretStep) -> Object:
-    meta = {"name": step.name, "namespace": step.namespace, "labels": network_labels(network.name)}
-    data = Secrets.resolve([step]).data(step)
-    return {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": step.secret_type, "data": data}
 
 
 def _verify_files(backup: Backup, folder: Path) -> None:

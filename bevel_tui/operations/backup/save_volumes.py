@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import StartedByOthers, run_while_stopped, start_node, wait_until_working
 from bevel_tui.clusters.nodes.node_pods import NodePods
@@ -22,23 +23,38 @@ from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, file_st
 from bevel_tui.operations.backup.decide.decide_volumes import (
     Method,
     NodeCopy,
-    VolumeNode,
+    OrganizationVolumes,
     VolumeProposal,
     advise_pause,
     decide_volumes,
 )
+from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode
 from bevel_tui.operations.backup.volume_encryption import encrypt
-from bevel_tui.operations.backup.volume_pod import CONCURRENT_PODS, delete_leftover_pods, run_volume_pod
+from bevel_tui.operations.backup.volume_pod import (
+    CONCURRENT_PODS,
+    build_pull_secret,
+    delete_leftover_pods,
+    run_volume_pod,
+)
 from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.plan.running.node_roles import find_endorser
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import SecretStep
 from bevel_tui.tasks import gather_all
 
 #: callback for progress messages, a sentence each
 ReportProgress = Callable[[str], None]
+#: by whether the node is stopped already, and whether it gets snapshots
+_PROGRESS = {
+    (False, False): "{name}: stopping it to copy its volumes",
+    (False, True): "{name}: stopping it to take snapshots of its volumes",
+    (True, False): "{name}: copying its volumes; it stays stopped",
+    (True, True): "{name}: taking snapshots of its volumes; it stays stopped",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +82,8 @@ class _SavedVolumes:
     namespace: str
     volumes: list[SavedVolume] = field(default_factory=list)
     error: BevelError | None = None
+    #: names the requested volumes that cannot be saved; the others are kept
+    incomplete: BevelError | None = None
 
     @contextmanager
     def record_error(self) -> Iterator[None]:
@@ -115,9 +133,11 @@ async def save(
     """Save the volumes of the backups' organizations, or only those of `releases` if any are named, and return
     the backups with them.
 
-    Each node is stopped for its copy when `network.stop_rule` permits it. Files in `folder` are named ``.NAME.part`` until `publish`.
+    Each running node is stopped for its copy when `network.stop_rule` permits it, and stopped nodes stay stopped.
+    Files in `folder` are named ``.NAME.part`` until `publish`.
     `on_failure` gets the errors of single organizations; other errors are raised (BevelError). After any error, the files
-    of the affected organizations are deleted and the nodes are started again.
+    of the affected organizations are deleted and the nodes are started again. If only some claims are missing,
+    `on_failure` gets that error, and the other volumes are kept.
     """
     async with open_reachable_clusters(network, kubeconfig) as (clusters, unreachable):
         results = {}
@@ -130,6 +150,8 @@ async def save(
                 rule = partial(decide_volumes, organizations=results.keys(), method=method, releases=releases)
                 stop_signal = StopSignal()
                 async with NetworkOperation(network, clusters).hold(rule, stop_signal) as proposal:
+                    if on_failure is None:
+                        _require_complete(proposal)
                     settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
                     await execute(settings, proposal, results)
             await _finish_organizations(results, clusters, tell, on_failure)
@@ -139,6 +161,13 @@ async def save(
                 if result.volumes and (result.error is not None or not is_finished):
                     await result.delete(clusters[result.cluster], folder)
     return tuple(replace(result.backup, volumes=tuple(result.volumes)) for result in results.values())
+
+
+def _require_complete(proposal: VolumeProposal) -> None:
+    """Raise the first organization's error, so that no node stops for volumes that would be discarded."""
+    for volumes in proposal.organizations.values():
+        if error := volumes.failure or volumes.incomplete:
+            raise error
 
 
 async def _finish_organizations(
@@ -152,21 +181,53 @@ async def _finish_organizations(
         if result.error is None:
             with result.record_error():
                 await result.wait_for_snapshots(clusters[result.cluster], tell)
-        if result.error is not None:
+        if error := result.error or result.incomplete:
             if on_failure is None:
-                raise result.error
-            on_failure(name, result.error)
+                raise error
+            on_failure(name, error)
 
 
 async def execute(settings: _SaveSettings, proposal: VolumeProposal, results: Mapping[str, _SavedVolumes]) -> None:
-    """Stop each node in its turn, save its volumes, and fill `results`, which are by organization."""
-    for name, result in results.items():
-        result.error = result.error or proposal.failures.get(name)
-        if result.error is None:
-            with result.record_error():
-                await delete_leftover_pods(settings.clusters[result.cluster], result.namespace, settings.network.name)
-    await _start_left_nodes(settings, [node for node in proposal.nodes if node.is_left_stopped])
-    copies = {copy.node.id: copy for copy in proposal.copies}
+    """Save the volumes of each node in its turn, and fill `results`, which are by organization."""
+    async with AsyncExitStack() as cleanup:
+        for name, volumes in proposal.organizations.items():
+            with results[name].record_error():
+                await _prepare_organization(settings, volumes, results[name], cleanup)
+        await _start_left_nodes(settings, [node for node in proposal.nodes if node.is_left_stopped])
+        await _save_nodes(settings, proposal, results)
+
+
+async def _prepare_organization(
+    settings: _SaveSettings, volumes: OrganizationVolumes, result: _SavedVolumes, cleanup: AsyncExitStack
+) -> None:
+    if volumes.failure is not None:
+        raise volumes.failure
+    result.incomplete = volumes.incomplete
+    for claim in volumes.unused_claims:
+        settings.tell(f"PersistentVolumeClaim {result.namespace}/{claim} belongs to no node, so it is not saved.")
+    await delete_leftover_pods(settings.clusters[result.cluster], result.namespace, settings.network.name)
+    for step in volumes.pull_secrets:
+        try:
+            await cleanup.enter_async_context(_create_temporary_pull_secret(settings, step))
+        except BevelError as error:  # the image may be public
+            settings.tell(f"{error.message} The copying pod in {result.namespace} runs without the registry login.")
+
+
+@asynccontextmanager
+async def _create_temporary_pull_secret(settings: _SaveSettings, step: SecretStep) -> AsyncIterator[None]:
+    client = settings.clusters[step.cluster].client
+    secret = build_pull_secret(settings.network, step)
+    is_created = await create_missing(client, secret)
+    try:
+        yield
+    finally:
+        if is_created:
+            with suppress(ApiError):  # it is the Secret that the next deployment would create
+                await client.delete(KubeObject(secret).ref)
+
+
+async def _save_nodes(settings: _SaveSettings, proposal: VolumeProposal, results: Mapping[str, _SavedVolumes]) -> None:
+    copies = {copy.node.id: copy for volumes in proposal.organizations.values() for copy in volumes.copies}
     stops = NodeStops(settings.network, proposal.steps, settings.clusters)
     places = asyncio.Semaphore(CONCURRENT_PODS)
 
@@ -178,7 +239,9 @@ async def execute(settings: _SaveSettings, proposal: VolumeProposal, results: Ma
                     with result.record_error():
                         await _save_node(settings, copies[node.id], proposal.nodes, stops, result)
 
-    for lanes in await plan_rounds([copy.node for copy in proposal.copies], stops):
+    nodes = [copy.node for copy in copies.values()]
+    stopped_lanes = [[node] for node in nodes if node.is_stopped]  # they need no turn
+    for lanes in (stopped_lanes, *await plan_rounds([node for node in nodes if not node.is_stopped], stops)):
         await gather_all(map(save_lane, lanes))
 
 
@@ -230,12 +293,13 @@ async def _save_node(
     node = copy.node
     is_ambiguous = sum(other_node.release == node.release for other_node in everywhere) > 1
     name = f"{node.release} of {node.organization}" if is_ambiguous else node.release
-    if ledger_node := stops.find_node(node.id):
+    ledger_node = stops.find_node(node.id)
+    if ledger_node and not node.is_stopped:
         async for report in stops.wait_for_turn(ledger_node, settings.stop_signal.check):
             settings.tell(report.text)
     settings.stop_signal.check()
-    verb, work = ("take snapshots of", _take_snapshots) if copy.snapshot_classes else ("copy", _copy_volumes)
-    settings.tell(f"{name}: stopping it to {verb} its volumes")
+    settings.tell(_PROGRESS[node.is_stopped, bool(copy.snapshot_classes)].format(name=name))
+    work = _take_snapshots if copy.snapshot_classes else _copy_volumes
     try:
         await run_while_stopped(settings.find_pods(node), partial(work, settings, copy, result))
     except StartedByOthers as pod:
@@ -245,13 +309,14 @@ async def _save_node(
             "saved. The volumes were not saved, because their content may have changed in the meantime.",
             remedy=advise_pause(node, settings.clusters[node.cluster].context),
         ) from None
-    stops.note_return(node.id)
-    settings.tell(f"{name}: it runs again")
+    if not node.is_stopped:
+        stops.note_return(node.id)
+        settings.tell(f"{name}: it runs again")
 
 
 async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
     node, access = copy.node, settings.clusters[copy.node.cluster]
-    async with run_volume_pod(access, settings.network, node.namespace, node.claims, node.pod_spec) as pod:
+    async with run_volume_pod(access, settings.network, node.namespace, list(copy.volumes), node.pod_spec) as pod:
         for claim, volume in copy.volumes.items():
             name = f"{file_stem(result.backup)}.{claim}.tar.gz.age"
             async with pod.archive(claim) as stream:

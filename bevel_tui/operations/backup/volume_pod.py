@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, delete_leftover_jobs, name_job, start_job
 from bevel_tui.clusters.kube.exec_streams import CommandFailed, ExecStream
+from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.network.model import Network
 from bevel_tui.operations.object_parts import SCHEDULING, select_fields
 from bevel_tui.plan.pod_settings import apply_to_job, has_restricted_pods
@@ -21,6 +22,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import MutableObject, Object, PodSpec
 from bevel_tui.records.restricted_job import KEPT
+from bevel_tui.records.steps import SecretStep
 from bevel_tui.records.text.shell import kubectl
 
 ROLE_COPY = "volume-copy"
@@ -100,6 +102,13 @@ def _explain_failure(access: ConnectedCluster, namespace: str) -> Iterator[None]
             f"The pod that copies the volumes in {namespace} in cluster {access.name} failed: {failure}",
             remedy=f"See: {kubectl(access.context, namespace)} get pods,events",
         ) from None
+
+
+def build_pull_secret(network: Network, step: SecretStep) -> Object:
+    """The Secret with the registry login. Raises BevelError if the preset's references are not set."""
+    meta = {"name": step.name, "namespace": step.namespace, "labels": network_labels(network.name)}
+    data = Secrets.resolve([step]).data(step)
+    return {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": step.secret_type, "data": data}
 
 
 def build_job(

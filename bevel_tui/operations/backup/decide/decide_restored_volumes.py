@@ -14,15 +14,14 @@ from bevel_tui.clusters.survey.providers import DEFAULT_CLASS
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
+from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_secrets
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
-from bevel_tui.platforms.common.organizations import find_organization
-from bevel_tui.platforms.common.release_steps import secret_steps
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED
 from bevel_tui.records.network import Storage
 from bevel_tui.records.objects import JsonField, JsonView, KubeObject, Object
-from bevel_tui.records.steps import ObjectRef, SecretStep
+from bevel_tui.records.steps import SecretStep
 
 _VERSION = "storage.k8s.io/v1"
 #: label of a temporary class
@@ -58,20 +57,8 @@ def decide_restored_volumes(
     classes = _list_temporary_classes(running, cluster, missing, storage, storage_class)
     if any(volume.snapshot for volume in missing):
         _require_snapshot_controller(running, cluster)
-    pull_secrets = [
-        step
-        for step in list_pull_secrets(network, backup.organization)
-        if running.get(cluster, ObjectRef("v1", "Secret", step.name, step.namespace)) is None
-    ]
+    pull_secrets = list_missing_pull_secrets(running, network, backup.organization)
     return RestoredVolumes(tuple(missing), tuple(classes), tuple(pull_secrets), tuple(notes))
-
-
-def list_pull_secrets(network: Network, organization: str) -> list[SecretStep]:
-    """The step for the Secret with the login of a private registry, if the network has one."""
-    if network.registry is None:
-        return []
-    steps = secret_steps(network, find_organization(network, organization))
-    return [step for step in steps if step.name == network.registry.pull_secret]
 
 
 def _describe_existing_volume(volume: SavedVolume, claim: KubeObject) -> str:

@@ -1,28 +1,32 @@
-"""Which nodes a backup stops, and how it saves each of their volumes. All of this is known before the first stop."""
+"""Which volume claims a backup saves, and how. All of this is known before the first node stops.
+
+A backup is complete when it has every claim of the requested nodes, whether or not they are running.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, replace
 from functools import partial
-from itertools import chain
 from typing import Literal
 
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.backup.backup_file import SavedVolume
+from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_secrets
+from bevel_tui.operations.backup.decide.volume_nodes import WORKLOAD_KINDS, Place, VolumeNode, list_volume_nodes
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import volume_marks
 from bevel_tui.plan.running.rights import MissingRights, Permission, describe_needs, render_roles
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each, collect_each, pair_each
 from bevel_tui.plan.running.running_values import FLUX_NAME
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.argocd import application_of
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import STOPPED
-from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
-from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.records.labels import UNFINISHED
+from bevel_tui.records.objects import KubeObject, MutableObject, Workload
+from bevel_tui.records.steps import ObjectRef, SecretStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
 #: with ``snapshot``, files are copied if the storage driver has no snapshots
@@ -40,7 +44,6 @@ _RIGHTS = {
     ("", "persistentvolumeclaims"): ("get",),
     ("apps", "statefulsets"): ("patch", "watch"),
 }
-_OF_RELEASE = "meta.helm.sh/release-name"
 #: label with the namespace of the HelmRelease that an object belongs to
 _FLUX_NAMESPACE = "helm.toolkit.fluxcd.io/namespace"
 
@@ -55,50 +58,132 @@ class NodeCopy:
 
 
 @dataclass(frozen=True, slots=True)
+class OrganizationVolumes:
+    """What a backup saves of one organization."""
+
+    copies: tuple[NodeCopy, ...] = ()
+    #: why none of its volumes can be saved
+    failure: BevelError | None = None
+    #: names the requested claims that `copies` omit
+    incomplete: BevelError | None = None
+    #: the namespace's claims that belong to no node
+    unused_claims: tuple[str, ...] = ()
+    #: the registry login that the copying pods need, if `destroy` has removed it
+    pull_secrets: tuple[SecretStep, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
 class VolumeProposal:
-    """`nodes` are all that have volumes. `failures` are the organizations whose volumes cannot be saved."""
+    """`nodes` are all that have volumes, including those that were not requested."""
 
     network: Network
     steps: tuple[Step, ...]
     nodes: tuple[VolumeNode, ...]
-    copies: tuple[NodeCopy, ...]
-    failures: Mapping[str, BevelError]
+    organizations: Mapping[str, OrganizationVolumes]
 
 
 def decide_volumes(
     proposal: Proposal, organizations: Collection[str], method: Method, releases: Collection[str]
 ) -> VolumeProposal:
     """Decide for these organizations; with `releases`, only for these nodes. Raises BevelError for what concerns all."""
-    running, own = proposal.running, proposal.own_organizations
-    nodes = list(chain.from_iterable(apply_to_each(partial(_find_nodes, proposal), own)))
+    own = proposal.own_organizations
+    nodes = collect_each(partial(_find_nodes, proposal), own)
     available = {node.release for node in nodes}
     if unknown := sorted(set(releases) - available):
         message = f"Your organizations have no release {', '.join(unknown)} with volumes."
         raise BevelError(Code.USAGE, message, remedy=f"Name one of: {', '.join(sorted(available))}")
-    wanted = releases or available
-    failures: dict[str, BevelError] = {}
 
-    def plan_copies(organization: Organization) -> list[NodeCopy]:
-        chosen = [node for node in nodes if node.organization == organization.name and node.release in wanted]
+    def decide_organization(organization: Organization) -> OrganizationVolumes:
+        own_nodes = [node for node in nodes if node.organization == organization.name]
+        requested = [node for node in own_nodes if not releases or node.release in releases]
         try:
-            require_rights(running, organization.cluster, namespace_of(proposal.network, organization), method)
-            return apply_to_each(partial(_plan_copy, running, method), chosen)
+            volumes = _plan_organization(proposal, organization, requested, method)
         except BevelError as error:
-            failures[organization.name] = error
-            return []
+            return OrganizationVolumes(failure=error)
+        if releases:
+            return volumes
+        unused = _list_claim_names(proposal, organization) - {name for node in own_nodes for name in node.claims}
+        return replace(volumes, unused_claims=tuple(sorted(unused)))
 
-    saving = [organization for organization in own if organization.name in organizations]
-    copies = tuple(chain.from_iterable(apply_to_each(plan_copies, saving)))
-    return VolumeProposal(proposal.network, proposal.plan.steps, tuple(nodes), copies, failures)
+    decided = pair_each(decide_organization, (each for each in own if each.name in organizations))
+    by_name = {organization.name: volumes for organization, volumes in decided}
+    return VolumeProposal(proposal.network, proposal.plan.steps, tuple(nodes), by_name)
 
 
 def _find_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNode]:
-    cluster, namespace = organization.cluster, namespace_of(proposal.network, organization)
-    found = apply_to_each(
-        lambda kind: proposal.running.list(cluster, "apps/v1", kind, namespace), ("StatefulSet", "Deployment")
-    )
-    workloads = [Workload(workload) for of_kind in found for workload in of_kind]
-    return list_volume_nodes(organization.name, cluster, namespace, workloads, proposal.plan.steps)
+    cluster = organization.cluster
+    namespace = namespace_of(proposal.network, organization)
+    live = collect_each(lambda kind: proposal.running.list(cluster, "apps/v1", kind, namespace), WORKLOAD_KINDS)
+    planned = [s for s in select_releases(proposal.plan.steps) if (s.cluster, s.namespace) == (cluster, namespace)]
+    place = Place(cluster, organization.name, namespace)
+    return list_volume_nodes(place, list(map(Workload, live)), _list_claim_names(proposal, organization), planned)
+
+
+def _list_claim_names(proposal: Proposal, organization: Organization) -> set[str]:
+    """Empty if the user may only get claims by name. That is enough for those that the nodes must have."""
+    namespace = namespace_of(proposal.network, organization)
+    claims = proposal.running.list_if_allowed(organization.cluster, "v1", "PersistentVolumeClaim", namespace)
+    return {claim.name for claim in map(KubeObject, claims)}
+
+
+def _plan_organization(
+    proposal: Proposal, organization: Organization, nodes: Sequence[VolumeNode], method: Method
+) -> OrganizationVolumes:
+    """Raises BevelError if the user may not save volumes."""
+    running = proposal.running
+    namespace = namespace_of(proposal.network, organization)
+    require_rights(running, organization.cluster, namespace, method)
+    usable: list[tuple[VolumeNode, dict[str, KubeObject]]] = []
+    problems: list[str] = []
+    for node, claims in pair_each(partial(_read_claims, running), nodes):
+        unsaveable = find_unsaveable_claims(node, claims)
+        problems += unsaveable.values()
+        if saveable := {name: claim for name, claim in claims.items() if name not in unsaveable}:
+            usable.append((node, saveable))
+    copies = tuple(apply_to_each(lambda pair: _plan_copy(running, method, *pair), usable))
+    needs_login = any(copy.node.is_stopped and not copy.snapshot_classes for copy in copies)
+    pull_secrets = list_missing_pull_secrets(running, proposal.network, organization.name) if needs_login else ()
+    incomplete = None
+    if problems:
+        total = sum(len(node.claims) for node in nodes)
+        context = running.clusters[organization.cluster].context
+        incomplete = BevelError(
+            Code.STEP_FAILED,
+            f"The backup of {organization.name} is incomplete: {len(problems)} of its {total} volumes cannot be saved.",
+            details=tuple(problems),
+            remedy="Keep the earlier backups, which may contain these volumes. "
+            f"To inspect the claims, run: {kubectl(context, namespace)} get pvc",
+        )
+    return OrganizationVolumes(copies, incomplete=incomplete, pull_secrets=tuple(pull_secrets))
+
+
+def _read_claims(running: Running, node: VolumeNode) -> dict[str, KubeObject]:
+    """The node's claims by name. A missing one is empty."""
+
+    def read_claim(name: str) -> KubeObject:
+        return running.view(node.cluster, ObjectRef("v1", "PersistentVolumeClaim", name, node.namespace))
+
+    return dict(pair_each(read_claim, node.claims))
+
+
+def find_unsaveable_claims(node: VolumeNode, claims: Mapping[str, KubeObject]) -> dict[str, str]:
+    """Return a sentence for each of the node's claims that cannot be saved, by name. A missing claim is empty."""
+    # only its pod keeps a deleted claim alive, so stopping the node would destroy the data
+    must_keep_running = not node.is_stopped and any(claim.is_being_deleted for claim in claims.values())
+    problems = {}
+    for name, claim in claims.items():
+        path = f"{node.namespace}/{name}"
+        if not claim:
+            problems[name] = f"PersistentVolumeClaim {path} is missing."
+        elif must_keep_running:
+            problems[name] = f"{path} is not saved, because stopping {node.release} would delete a Terminating claim."
+        elif claim.is_being_deleted:
+            problems[name] = f"PersistentVolumeClaim {path} is being deleted."
+        elif UNFINISHED in claim.labels:
+            problems[name] = f"PersistentVolumeClaim {path} was not filled completely by an interrupted restore."
+        elif claim.status.text("phase") != "Bound":
+            problems[name] = f"PersistentVolumeClaim {path} is not bound to a volume."
+    return problems
 
 
 def require_rights(running: Running, cluster: str, namespace: str, method: Method) -> None:
@@ -121,21 +206,13 @@ def require_rights(running: Running, cluster: str, namespace: str, method: Metho
         )
 
 
-def _plan_copy(running: Running, method: Method, node: VolumeNode) -> NodeCopy:
-    claims = dict(zip(node.claims, apply_to_each(partial(_find_claim, running, node), node.claims), strict=True))
+def _plan_copy(running: Running, method: Method, node: VolumeNode, claims: Mapping[str, KubeObject]) -> NodeCopy:
     volumes = {name: _describe_volume(running, node, claim) for name, claim in claims.items()}
     by_driver = _find_snapshot_classes(running, node.cluster) if method == "snapshot" else {}
     drivers = {name: _find_driver(running, node.cluster, claim) if by_driver else "" for name, claim in claims.items()}
     if not by_driver.keys() >= set(drivers.values()):
         return NodeCopy(node, volumes, {})
     return NodeCopy(node, volumes, {name: by_driver[driver] for name, driver in drivers.items()})
-
-
-def _find_claim(running: Running, node: VolumeNode, name: str) -> KubeObject:
-    claim = running.get(node.cluster, ObjectRef("v1", "PersistentVolumeClaim", name, node.namespace))
-    if claim is None:
-        raise BevelError(Code.STEP_FAILED, f"PersistentVolumeClaim {node.namespace}/{name} is missing.")
-    return KubeObject(claim)
 
 
 def _find_snapshot_classes(running: Running, cluster: str) -> dict[str, str]:
@@ -179,79 +256,6 @@ def _describe_volume(running: Running, node: VolumeNode, claim: KubeObject) -> S
 def _select_metadata(obj: KubeObject) -> MutableObject:
     annotations = {key: text for key, text in obj.annotations.items() if key.startswith(_KEPT_ANNOTATIONS)}
     return select_fields({**obj.meta, "annotations": annotations}, "name", "namespace", "labels", "annotations")
-
-
-@dataclass(frozen=True, slots=True)
-class VolumeNode:
-    """A release whose pods have volumes. `chart` is empty if the release is not in the plan."""
-
-    cluster: str
-    organization: str
-    namespace: str
-    release: str
-    chart: str
-    workloads: tuple[Workload, ...]
-
-    @property
-    def id(self) -> str:
-        """The id of its release's step."""
-        return release_id(self.cluster, self.namespace, self.release)
-
-    @property
-    def claims(self) -> tuple[str, ...]:
-        """The names of the PersistentVolumeClaims."""
-        return tuple(dict.fromkeys(claim for workload in self.workloads for claim in _list_claims(workload)))
-
-    @property
-    def replicas(self) -> dict[ObjectRef, int]:
-        """The number of pods of each workload while the node runs."""
-        return {
-            ObjectRef("apps/v1", workload.kind, workload.name, self.namespace): _count_pods(workload)
-            for workload in self.workloads
-        }
-
-    @property
-    def pod_spec(self) -> Object:
-        """The spec of the first workload's pods."""
-        return self.workloads[0].pod_spec.json
-
-    @property
-    def is_left_stopped(self) -> bool:
-        """Whether an interrupted backup has stopped the node."""
-        return any(STOPPED in workload.labels for workload in self.workloads)
-
-
-def list_volume_nodes(
-    organization: str, cluster: str, namespace: str, workloads: Iterable[Workload], steps: Sequence[Step]
-) -> list[VolumeNode]:
-    """The nodes among a namespace's StatefulSets and Deployments, in reverse order of installation.
-
-    Nodes are thus copied before those that they depend on.
-    """
-    releases = [s for s in steps if isinstance(s, ReleaseStep) and (s.cluster, s.namespace) == (cluster, namespace)]
-    order = {step.release: number for number, step in enumerate(releases)}
-    charts = {step.release: step.chart for step in releases}
-    by_release: dict[str, list[Workload]] = {}
-    for workload in workloads:
-        by_release.setdefault(workload.annotations.get(_OF_RELEASE) or workload.name, []).append(workload)
-    nodes = [
-        VolumeNode(cluster, organization, namespace, release, charts.get(release, ""), tuple(by_release[release]))
-        for release in sorted(by_release, key=lambda release: order.get(release, -1), reverse=True)
-    ]
-    return [node for node in nodes if node.claims]
-
-
-def _list_claims(workload: Workload) -> Iterable[str]:
-    for template in workload.claim_templates:
-        for number in range(_count_pods(workload)):
-            yield f"{template.name}-{workload.name}-{number}"
-    for volume in workload.pod_spec.volumes:
-        if name := volume.text("persistentVolumeClaim", "claimName"):
-            yield name
-
-
-def _count_pods(workload: Workload) -> int:
-    return int(workload.labels.get(STOPPED) or workload.replicas)
 
 
 def advise_pause(node: VolumeNode, context: str) -> str:

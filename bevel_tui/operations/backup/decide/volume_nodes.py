@@ -1,0 +1,141 @@
+"""Which volume claims belong to which node, whether or not the node is running.
+
+Claims outlive pods and workloads. A node that is scaled to 0 still has its workload, but after `destroy` only the plan
+can tell whose claim it is, and how the node's pods were configured.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.records.labels import STOPPED
+from bevel_tui.records.objects import Object, Workload
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+
+WORKLOAD_KINDS = ("StatefulSet", "Deployment")
+_RELEASE_ANNOTATION = "meta.helm.sh/release-name"
+
+
+class Place(NamedTuple):
+    """Where an organization's nodes are."""
+
+    cluster: str
+    organization: str
+    namespace: str
+
+
+@dataclass(frozen=True, slots=True)
+class VolumeNode:
+    """A release with volumes. `chart` is empty if the release is not in the plan.
+
+    A workload that is not installed is the planned one, with 0 replicas. `claims` are the names of the claims that the
+    node has or should have.
+    """
+
+    cluster: str
+    organization: str
+    namespace: str
+    release: str
+    chart: str
+    workloads: tuple[Workload, ...]
+    claims: tuple[str, ...]
+
+    @property
+    def id(self) -> str:
+        """The id of its release's step."""
+        return release_id(self.cluster, self.namespace, self.release)
+
+    @property
+    def replicas(self) -> dict[ObjectRef, int]:
+        """The number of pods that each workload has outside of a backup."""
+        return {
+            ObjectRef("apps/v1", workload.kind, workload.name, self.namespace): _count_pods(workload)
+            for workload in self.workloads
+        }
+
+    @property
+    def pod_spec(self) -> Object:
+        """The spec of the node's pods. One that may run as root is preferred, because only root can read all volumes."""
+        specs = [workload.pod_spec for workload in self.workloads]
+        return min(specs, key=lambda spec: spec.flag("securityContext", "runAsNonRoot")).json
+
+    @property
+    def is_stopped(self) -> bool:
+        """Whether the user has stopped the node, so that a backup must not start it."""
+        return not any(self.replicas.values())
+
+    @property
+    def is_left_stopped(self) -> bool:
+        """Whether an interrupted backup has stopped the node."""
+        return any(STOPPED in workload.labels and _count_pods(workload) for workload in self.workloads)
+
+
+def list_volume_nodes(
+    place: Place, live: Sequence[Workload], claim_names: Collection[str], releases: Sequence[ReleaseStep]
+) -> list[VolumeNode]:
+    """Return the nodes of a namespace in reverse order of installation, so that each precedes those that it depends on.
+
+    `live` and `claim_names` are the namespace's workloads and claims, and `releases` are those planned for it.
+    """
+    workloads: dict[str, list[Workload]] = {}
+    claims: dict[str, list[str]] = {}
+
+    def add_workload(release: str, workload: Workload, required: Iterable[str]) -> None:
+        workloads.setdefault(release, []).append(workload)
+        claims.setdefault(release, []).extend(required)
+        claims[release].extend(name for name in sorted(claim_names) if _uses_claim(workload, name))
+
+    for workload in live:
+        release = workload.annotations.get(_RELEASE_ANNOTATION) or workload.name
+        add_workload(release, workload, (*_list_template_claims(workload), *_list_named_claims(workload)))
+    for step in releases:
+        for workload in _list_uninstalled(step, live):
+            # Helm deletes a chart's named claims with the release. An adopted release may differ from its plan.
+            add_workload(step.release, workload, _list_template_claims(workload) if step.decided is None else ())
+
+    order = {step.release: number for number, step in enumerate(releases)}
+    charts = {step.release: step.chart for step in releases}
+    return [
+        VolumeNode(*place, name, charts.get(name, ""), tuple(workloads[name]), tuple(dict.fromkeys(claims[name])))
+        for name in sorted(workloads, key=lambda name: order.get(name, -1), reverse=True)
+        if claims[name]
+    ]
+
+
+def _list_uninstalled(step: ReleaseStep, live: Iterable[Workload]) -> list[Workload]:
+    """The planned workloads of a release that do not exist, scaled to 0."""
+    absent = {(ref.kind, ref.name) for ref in list_rendered(step, *WORKLOAD_KINDS)}
+    absent -= {(workload.kind, workload.name) for workload in live}
+    return [
+        Workload({**planned, "spec": {**planned.spec, "replicas": 0}})
+        for planned in map(Workload, manifests(step) if absent else ())
+        if (planned.kind, planned.name) in absent
+    ]
+
+
+def _list_template_claims(workload: Workload) -> Iterator[str]:
+    """The claims of a StatefulSet's pods. Those of its first pod stay when it is scaled to 0."""
+    for template in workload.claim_templates:
+        for number in range(max(_count_pods(workload), 1)):
+            yield f"{template.name}-{workload.name}-{number}"
+
+
+def _list_named_claims(workload: Workload) -> Iterator[str]:
+    for volume in workload.pod_spec.volumes:
+        if name := volume.text("persistentVolumeClaim", "claimName"):
+            yield name
+
+
+def _uses_claim(workload: Workload, name: str) -> bool:
+    prefixes = (re.escape(f"{template.name}-{workload.name}-") for template in workload.claim_templates)
+    return name in _list_named_claims(workload) or any(re.fullmatch(rf"{prefix}\d+", name) for prefix in prefixes)
+
+
+def _count_pods(workload: Workload) -> int:
+    return int(workload.labels.get(STOPPED) or workload.replicas)
