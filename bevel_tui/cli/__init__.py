@@ -16,7 +16,7 @@ from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, EVERYDAY, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
 from bevel_tui.cli.common.run_settings import SettingsDefaults, require_valid_settings
-from bevel_tui.clusters.remembered_answers import WAITING_AGE, remember_answers
+from bevel_tui.clusters.shared_connections import share_connections
 from bevel_tui.records.errors import BevelError, ExitCode
 
 _EXIT_CODES = """\b
@@ -34,8 +34,8 @@ _MORE_HELP = (
 _KUBECTL = ("--kubeconfig", "--context", "-n", "--namespace")
 #: the options whose flag differs from the name of their parameter
 _FLAGS = {"own": "--as", "contexts": "--context", "namespaces": "--namespace"}
-#: they read again what the search for their network has read
-_READING_COMMANDS = ("status", "diagnose", "deploy", "plan")
+#: their observation starts with the search for their network, which reads some of the same objects
+_OBSERVING_COMMANDS = ("status", "diagnose", "deploy", "plan")
 
 
 class _Commands(help_format.ClickGroup):
@@ -101,8 +101,8 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
     """
     if ctx.invoked_subcommand is not None:
         _refuse_misplaced_options(ctx, ("own", *options, "preset", "contexts", "namespaces"))
-        if ctx.invoked_subcommand in _READING_COMMANDS:
-            ctx.with_resource(remember_answers(WAITING_AGE))
+        if ctx.invoked_subcommand in _OBSERVING_COMMANDS:
+            ctx.with_resource(share_connections())
         return
     require_valid_settings(ctx)
     if preset is None:

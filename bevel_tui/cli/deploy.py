@@ -27,6 +27,7 @@ from bevel_tui.cli.common.run_output import onto_path, show_run, write_summary
 from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
+from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.views.confirmation_text import size
 
@@ -133,6 +134,7 @@ async def _deploy_on_screen(
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
 
+    end_observation()  # the screens stay open, and must not show what the search for the network has cached
     deployment = Deployment(
         network=network,
         options=run_options,

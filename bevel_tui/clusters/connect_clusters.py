@@ -7,10 +7,12 @@ from pathlib import Path
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.clusters.kube.contexts import read
+from bevel_tui.clusters.kube.contexts import kubeconfig_paths, read
 from bevel_tui.clusters.kube.guarded_client import GuardedClient
 from bevel_tui.clusters.local_networks import find_by_context
+from bevel_tui.clusters.shared_connections import get_shared_connections
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.records.errors import BevelError, Code
@@ -28,8 +30,24 @@ LOG_IN_AGAIN = "Log in again, then run the same command again."
 
 
 async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
-    """Connect the real client. Raises BevelError."""
-    return await GuardedClient.connect(context, kubeconfig)
+    """Connect to a context. During an observation, all callers share one client and its cache. Raises BevelError."""
+    shared = get_shared_connections()
+    if shared is None:
+        return await GuardedClient.connect(context, kubeconfig)
+    key = (kubeconfig_paths(kubeconfig), context)
+    if key not in shared.clients:
+        client = await GuardedClient.connect(context, kubeconfig)
+        if shared.has_ended:
+            return client
+        if shared.clients.setdefault(key, client) is client:
+            client.start_cache()
+            return client
+        await client.close()  # a concurrent caller was faster
+        return await connect_client(context, kubeconfig)
+    client = shared.clients[key]
+    client.add_user()
+    client.credentials.is_chosen |= not logins.is_listing.get()
+    return client
 
 
 async def connect_all(

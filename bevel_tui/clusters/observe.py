@@ -15,7 +15,7 @@ from itertools import chain
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.deduplicating_client import is_remembering
+from bevel_tui.clusters.kube.caching_client import is_caching
 from bevel_tui.clusters.read_answers import (
     Readers,
     begin_observation,
@@ -53,7 +53,7 @@ async def observe(
     """Return all that `decide` needs for this command. `readers` answer the questions that are not about Kubernetes."""
     running = begin_observation(network, clusters)
     first_round = read_answers(list_first_questions(network, clusters, command), running, clusters, {})
-    _, running = await gather_or_stop(_read_ahead(network, running, clusters, command), first_round)
+    _, running = await gather_or_stop(_prefetch(network, running, clusters, command), first_round)
     rules: Callable[[Running], object] = partial(decide, network, command=command)
     while True:
         try:
@@ -67,16 +67,16 @@ async def observe(
         running = await read_answers(questions, running, clusters, readers or {})
 
 
-async def _read_ahead(
+async def _prefetch(
     network: Network, running: Running, clusters: Mapping[str, ConnectedCluster], command: Command
 ) -> None:
-    """Ask at once what a deployment would ask one round after the other: first by the preset, then by the recorded plan.
+    """Prefetch what a deployment would read round by round: first based on the preset, then on the recorded plan.
 
-    Only the clients keep these answers, so a rule still gets nothing that it has not asked for. This begins before the first
-    round, so that records which a client remembers do not wait for that round's list of ConfigMaps.
+    The responses only go into the request caches, so a rule still gets nothing that it has not asked for. This starts before the
+    first round, so that records which are already cached don't wait for that round's list of ConfigMaps.
     """
-    is_remembered = all(is_remembering(access.client) for access in clusters.values())
-    if not command.goal.runs_preset or command.scope == "plan" or not is_remembered:
+    is_cached = all(is_caching(access.client) for access in clusters.values())
+    if not command.goal.runs_preset or command.scope == "plan" or not is_cached:
         return
     likely: list[Question[Any]] = [OneObject(name, lease_ref(network.name)) for name in clusters]
     for organization in running.select_own(network):

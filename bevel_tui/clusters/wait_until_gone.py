@@ -6,7 +6,6 @@ from collections.abc import Callable
 from typing import Literal
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.remembered_answers import forget_answers
 from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef
@@ -18,7 +17,6 @@ async def until_gone(
     """Return when an object that is being deleted is gone, or as soon as `unless` returns True for it. Raises ApiError."""
     async for change, obj in client.watch(ref.api_version, ref.kind, ref.namespace, fields=f"metadata.name={ref.name}"):
         if change == "SYNCED":
-            forget_answers()  # the watch reports no deletion that came between a remembered answer and its own list
             if not is_being_deleted(await client.get(ref)):
                 break  # the object is gone; a new one of the same name may exist
         elif obj["metadata"]["name"] == ref.name and (change == "DELETED" or unless(obj)):

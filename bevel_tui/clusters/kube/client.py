@@ -12,7 +12,7 @@ import random
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from functools import partial
-from typing import TYPE_CHECKING, Literal, NamedTuple
+from typing import TYPE_CHECKING, Literal, NamedTuple, Self
 
 from bevel_tui.clusters.kube import exec_streams, port_forward, transport
 from bevel_tui.clusters.kube.api_errors import AccessError, ApiError, suppress_status
@@ -83,7 +83,7 @@ class KubeClient(Transport):
         self._discovered: dict[tuple[str, str], Resource] = {}
 
     @classmethod
-    async def connect(cls, context: str, kubeconfig: str | None = None, *, verify: bool = True) -> KubeClient:
+    async def connect(cls, context: str, kubeconfig: str | None = None, *, verify: bool = True) -> Self:
         """Open a cluster. With `verify`, request its version once, so that an unusable cluster is detected immediately.
 
         Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE or ACCESS_DENIED.

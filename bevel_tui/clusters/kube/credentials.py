@@ -42,7 +42,8 @@ class Credentials:
         self.context = entry.context
         self.server = _server_url(entry)
         self._explicit = explicit
-        self._is_chosen = is_chosen
+        #: whether the user has chosen this context, so that a login may wait for them
+        self.is_chosen = is_chosen
         # Go sends no credentials over plain HTTP. On loopback they are safe.
         self._is_safe = self.server.startswith("https://") or proxies.is_loopback(self.server)
         self._use_entry(entry)
@@ -84,7 +85,7 @@ class Credentials:
             return credential
         if refused is not None:
             self.login.refuse(refused)
-        return await self.login.get(is_chosen=self._is_chosen)
+        return await self.login.get(is_chosen=self.is_chosen)
 
     async def prepare(self, refused: Credential | None = None) -> Credential:
         """Like `get`. `http_client` then has the credential's certificate."""

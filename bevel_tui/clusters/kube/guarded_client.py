@@ -5,8 +5,8 @@ Jobs, pods, workloads and other objects that a deployment creates again need no 
 
 from __future__ import annotations
 
+from bevel_tui.clusters.kube.caching_client import CachingClient
 from bevel_tui.clusters.kube.client import Propagation
-from bevel_tui.clusters.kube.deduplicating_client import DeduplicatingClient
 from bevel_tui.records.kubernetes.permit import require_permit
 from bevel_tui.records.network_record import FOUNDING_SUFFIX
 from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Object
@@ -19,7 +19,7 @@ _HELM_RECORD = "sh.helm.release.v1."
 _REGISTRY_LOGIN, _ACCOUNT = "kubernetes.io/dockerconfigjson", "bevel-account"
 
 
-class GuardedClient(DeduplicatingClient):
+class GuardedClient(CachingClient):
     """Its `create` and `delete` also raise BevelError(DESTRUCTIVE) for a change without a permit."""
 
     async def create(self, obj: Object) -> MutableObject:

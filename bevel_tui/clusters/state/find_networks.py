@@ -13,9 +13,9 @@ from typing import Literal, NamedTuple
 from bevel_tui.clusters.connect_clusters import SANDBOX_DESCRIPTION, connect_client
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube import contexts, logins
+from bevel_tui.clusters.kube.caching_client import is_caching
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.contexts import ContextChoice
-from bevel_tui.clusters.kube.deduplicating_client import is_remembering
 from bevel_tui.clusters.state.recorded_state import read_history
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
@@ -207,8 +207,8 @@ async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str |
         return {name: history} if history.inventory or history.founding else {}
 
     async def read_ahead() -> None:
-        """The command's next connection would need a round trip for this alone."""
-        if is_remembering(client):
+        """Prefetch what the command would otherwise spend a round trip on."""
+        if is_caching(client):
             with suppress(ApiError):
                 await client.get(SANDBOX_DESCRIPTION)
 

@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.observe import observe
+from bevel_tui.clusters.shared_connections import end_observation, share_connections
 from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_decisions, announce_effects, announce_steps
 from bevel_tui.operations.deploy.build_images import build_images
@@ -22,11 +23,20 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.decision import list_unsettled
 from bevel_tui.plan.decide.proposal import Proposal
 
 
 async def deploy_network(run: Run) -> bool:
-    """Run a deployment. Return False if it was stopped before any change. Raises BevelError."""
+    """Run a deployment. Return False if it was stopped before any change. Raises BevelError.
+
+    A deployment with nothing to change is one observation, including its checks, unless a step has to wait or fails.
+    """
+    with share_connections():
+        return await _deploy(run)
+
+
+async def _deploy(run: Run) -> bool:
     proposal = await run.cancel.unless_stopped(_observe_and_decide(run))
     if proposal is None:
         return False
@@ -48,6 +58,8 @@ async def _observe_and_decide(run: Run) -> Proposal:
     readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_begin_steps, run))
     running = await observe(run.preset, run.clusters, run.command, readers)
     proposal = decide(run.preset, running, run.command)
+    if proposal.terminating or list_unsettled(proposal.decisions):
+        end_observation()
     if proposal.terminating:
         from bevel_tui.operations.deploy.install.terminating_objects import wait_for_namespaces
 

@@ -9,7 +9,6 @@ from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import aclosing
 
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.remembered_answers import WAITING_AGE, remember_answers
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
@@ -54,12 +53,7 @@ def deploy(
     control: RunControl | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
     """Carry out `plan`: install missing releases, repair incomplete ones, and keep those that match the plan."""
-    return _run_command("deploy", _deploy_in_one_reading, network, plan, options, cancel, parts, control)
-
-
-async def _deploy_in_one_reading(run: Run) -> bool:
-    with remember_answers(WAITING_AGE):
-        return await deploy_network(run)
+    return _run_command("deploy", deploy_network, network, plan, options, cancel, parts, control)
 
 
 def destroy(

@@ -15,6 +15,7 @@ from typing import Literal
 from bevel_tui.clusters.observe import evaluate, observe
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets
+from bevel_tui.clusters.shared_connections import share_connections
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import open_clusters
 from bevel_tui.operations.deploy.backends import Backends
@@ -229,8 +230,9 @@ async def preview_deployment(
     Raises the same BevelErrors as a deployment before its first change, except for destructive changes without
     permission. These are in the result.
     """
-    async with compare_deployment(network, options or RunOptions(), parts, plan) as (proposal, tools):
-        changes = await _list_changes(proposal, tools)
+    with share_connections():
+        async with compare_deployment(network, options or RunOptions(), parts, plan) as (proposal, tools):
+            changes = await _list_changes(proposal, tools)
     warnings = [
         make_effect(obstacle.code, obstacle.cluster, str(obstacle).rstrip("."), "warning")
         for obstacle in proposal.obstacles

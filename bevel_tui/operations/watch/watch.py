@@ -18,12 +18,12 @@ from itertools import chain, starmap
 from bevel_tui.clusters.connect_clusters import connect_client, simulation_of
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube import logins
+from bevel_tui.clusters.kube.caching_client import CachingClient, is_caching
 from bevel_tui.clusters.kube.client import ApiError, KubeClient, Selection
 from bevel_tui.clusters.kube.contexts import ContextChoice, explain_missing_contexts, read
-from bevel_tui.clusters.kube.deduplicating_client import DeduplicatingClient, is_remembering
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.nodes.node_answers import NodeAnswers
-from bevel_tui.clusters.remembered_answers import forget_answers, remember_answers
+from bevel_tui.clusters.shared_connections import end_observation, share_connections
 from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
@@ -139,7 +139,6 @@ class Watching:
 
     def _start_probers(self) -> None:
         if not self._is_single:
-            forget_answers(ends_reading=True)
             self._probers.append(asyncio.create_task(self._compare_for_ever()))
         if self.wanted.probe is not None:
             from bevel_tui.operations.watch.checks import ask_nodes_for_ever, probe_for_ever
@@ -196,7 +195,7 @@ class Watching:
 
     async def read_again(self, within: float) -> None:
         """List the objects of all clusters again, for at most `within` seconds."""
-        forget_answers()
+        end_observation()
         async with limit_time(within):
             await gather_or_stop(*(feed.read_again() for feed in self._list_shown_feeds()))
 
@@ -359,9 +358,9 @@ class Watching:
         self._tasks[way] = asyncio.create_task(feed.run(), name=f"feed {context}")
 
     async def _connect_and_ask(self, context: str, kubeconfig: str | None) -> KubeClient:
-        """Send at once what a feed asks one after the other. The reading keeps the answers."""
+        """Prefetch in parallel what a feed reads one request after the other."""
         client = await self.wanted.connect(context, kubeconfig)
-        if is_remembering(client):
+        if is_caching(client):
             self._probers.append(asyncio.create_task(_ask_first_questions(client)))
         return client
 
@@ -492,12 +491,12 @@ def _explain_failed_read(subject: str) -> Iterator[None]:
         raise BevelError(Code.CLUSTER_UNREACHABLE, f"{subject} cannot be read: {error.message}") from None
 
 
-async def _ask_first_questions(client: DeduplicatingClient) -> None:
+async def _ask_first_questions(client: CachingClient) -> None:
     limit = asyncio.Semaphore(_AT_ONCE)
 
     async def ask(api_version: str, kind: str, namespace: str | None) -> None:
         async with limit:
-            await client.remember_list(Selection(api_version, kind, namespace))
+            await client.prefetch_list(Selection(api_version, kind, namespace))
 
     kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
     lists = starmap(ask, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
@@ -553,7 +552,7 @@ async def take_snapshot(
 
     `show` gets incomplete snapshots in the meantime. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if no network is found.
     """
-    with remember_answers():
+    with share_connections():
         return await _read_once(wanted, within, probe, show)
 
 

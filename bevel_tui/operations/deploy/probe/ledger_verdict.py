@@ -11,6 +11,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_answers import ask_contracts, ask_nodes, recount_requests
+from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
@@ -57,6 +58,7 @@ async def judge_ledger(
         is_final = is_shared if line.status == "failed" else attempts > 1
         if _SEVERITY.get(line.status, 0) <= worst_other or is_final or loop.time() + _AGAIN > deadline:
             break
+        end_observation()
         await asyncio.sleep(_AGAIN)
     (line,) = list_ledger_lines(await _add_contract_answers(snapshot, clusters))
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]

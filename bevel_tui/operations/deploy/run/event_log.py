@@ -10,7 +10,7 @@ import asyncio
 import json
 import os
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import IO
 
 from bevel_tui import locations
@@ -84,10 +84,14 @@ _WORDS = frozenset(
 
 
 class Emitter:
-    """Sends events. `queue` delivers them in order with their numbers, and None after `close`."""
+    """Sends events. `queue` delivers them in order with their numbers, and None after `close`.
 
-    def __init__(self, run: str, *, journal: bool = True) -> None:
+    `on_event` is called with each event before the code that sent it continues.
+    """
+
+    def __init__(self, run: str, *, journal: bool = True, on_event: Callable[[AnyEvent], None] | None = None) -> None:
         self.run = run
+        self._on_event = on_event
         self.queue: asyncio.Queue[AnyEvent | None] = asyncio.Queue()
         self._seq = 0
         self._secrets: tuple[str, ...] = ()
@@ -115,6 +119,8 @@ class Emitter:
         if self._journal is not None:
             self._journal.write(line)
         self.queue.put_nowait(numbered)
+        if self._on_event is not None:
+            self._on_event(numbered)
         if self._journal is not None and self._journal.problem and not self._problem_reported:
             self._problem_reported = True
             self(Notice(level="warning", text=self._journal.problem))

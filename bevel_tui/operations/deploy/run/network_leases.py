@@ -7,6 +7,7 @@ import contextlib
 from collections.abc import AsyncIterator, Iterable
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.clusters.state.lease import RELEASE, Lease
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.operations.connections import explain_api_errors
@@ -28,6 +29,7 @@ async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str
         run.warn(f"{why} This run stops.")
         run.cancel.request()
 
+    end_observation()
     cluster_names = sorted(set(names))
     leases = [
         Lease(run.clusters[name].client, name, run.plan.network_name, run.id, lost=lost, tell=run.warn)

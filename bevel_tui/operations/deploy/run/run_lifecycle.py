@@ -17,6 +17,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, TimeBudget
 from bevel_tui.network.model import Network
@@ -41,6 +42,8 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import (
     AnyEvent,
     BudgetExtended,
+    CheckRetried,
+    DnsWaiting,
     Interrupted,
     Notice,
     RunFinished,
@@ -51,6 +54,7 @@ from bevel_tui.records.events import (
     StepFinished,
     StepRequeued,
     StepStarted,
+    StepWaiting,
 )
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Step
@@ -114,6 +118,12 @@ _UNVERIFIED = (
 )
 
 
+def _end_observation_on_wait(event: AnyEvent) -> None:
+    """A run that waits or retries is looking for a change, which cached responses would hide."""
+    if isinstance(event, StepWaiting | DnsWaiting | CheckRetried | RunHeld | StepRequeued):
+        end_observation()
+
+
 class Run:
     """Shared parts of `deploy`, `check` and `destroy`: connections, events, results, and the end of the run."""
 
@@ -138,7 +148,7 @@ class Run:
         self.options = options
         self.cancel = cancel
         self.backends = backends
-        self.emit = Emitter(self.id, journal=options.journal)
+        self.emit = Emitter(self.id, journal=options.journal, on_event=_end_observation_on_wait)
         self.progress = Progress()
         self.clusters: dict[str, ConnectedCluster] = {}
         #: Leases that this run holds, by cluster

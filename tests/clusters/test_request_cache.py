@@ -1,0 +1,199 @@
+"""When a client may answer from its request cache, and when it must ask the cluster."""
+
+import asyncio
+import json
+
+import pytest
+from aiohttp import web
+
+from bevel_tui import api
+from bevel_tui.clusters.connect_clusters import connect_client
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.shared_connections import end_observation, share_connections
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.records.events import StepWaiting
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
+
+REF = ObjectRef("v1", "ConfigMap", "settings", "default")
+SETTINGS = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "namespace": "default"}}
+
+
+@pytest.fixture
+async def cluster(tmp_path):
+    """The kubeconfig of a cluster, the paths of the requests that it gets, and somebody else's client."""
+    async with SimulatedCluster("east") as server:
+        kubeconfig = str(write_kubeconfig([server], tmp_path / "kubeconfig"))
+        async with await KubeClient.connect("east", kubeconfig) as colleague:
+            paths = []
+            server.faults.append(lambda request: paths.append(request.path))
+            yield kubeconfig, paths, colleague
+
+
+@pytest.fixture
+async def serve(tmp_path):
+    """A function that starts a server with a handler, and returns its URL."""
+    runners = []
+
+    async def start(handler):
+        runners.append(web.ServerRunner(web.Server(handler)))
+        await runners[-1].setup()
+        await web.TCPSite(runners[-1], "127.0.0.1", 0).start()
+        return f"http://127.0.0.1:{runners[-1].addresses[0][1]}"
+
+    yield start
+    for runner in runners:
+        await runner.cleanup()
+
+
+def write_context(path, **cluster):
+    contexts = [{"name": "default", "context": {"cluster": "default"}}]
+    path.write_text(json.dumps({"clusters": [{"name": "default", "cluster": cluster}], "contexts": contexts}))
+    return str(path)
+
+
+async def test_a_list_of_all_namespaces_answers_narrower_reads(cluster):
+    kubeconfig, paths, colleague = cluster
+    await colleague.create(SETTINGS)
+    paths.clear()
+    with share_connections():
+        async with await connect_client("east", kubeconfig) as client:
+            everything, again = await asyncio.gather(client.list("v1", "ConfigMap"), client.list("v1", "ConfigMap"))
+            for obj in everything:
+                obj.clear()
+            assert await client.get(REF) in again
+            assert await client.get(ObjectRef("v1", "ConfigMap", "settings", "kube-system")) is None
+            in_default = await client.list("v1", "ConfigMap", "default")
+    assert {obj["metadata"]["namespace"] for obj in in_default} == {"default"}
+    assert paths == ["/version", "/api/v1/configmaps"]
+
+
+async def test_callers_of_one_observation_share_a_connection(cluster):
+    kubeconfig, paths, _ = cluster
+    with share_connections():
+        async with await connect_client("east", kubeconfig) as first:
+            await first.get(REF)
+        with share_connections():
+            async with await connect_client("east", kubeconfig) as second:
+                await second.get(REF)
+        assert second is first
+        assert len(paths) == 2
+        async with await connect_client("east", kubeconfig) as later:
+            assert later is not first
+
+
+async def test_closing_a_shared_client_leaves_the_watch_of_another_user_open(cluster):
+    kubeconfig, _, colleague = cluster
+    with share_connections():
+        client, same = await asyncio.gather(connect_client("east", kubeconfig), connect_client("east", kubeconfig))
+    assert same is client
+    async with client, await client.open("GET", "/api/v1/namespaces/default/configmaps?watch=true") as stream:
+        await same.close()
+        await colleague.create(SETTINGS)
+        async for line in stream.content:
+            if json.loads(line)["object"]["metadata"]["name"] == REF.name:
+                break
+        else:
+            pytest.fail("the watch ended early")
+
+
+@pytest.mark.parametrize("verb", ["patch", "apply", "replace", "delete"])
+async def test_no_cached_response_survives_a_write(cluster, verb):
+    kubeconfig, _, colleague = cluster
+    await colleague.create(SETTINGS)
+    changed = {**SETTINGS, "data": {"a": "1"}}
+    arguments = {"patch": (REF, changed), "apply": (changed,), "replace": (changed,), "delete": (REF,)}
+    with share_connections():
+        async with await connect_client("east", kubeconfig) as client:
+            before = await client.get(REF)
+            await client.list("v1", "ConfigMap", "default")
+            await getattr(client, verb)(*arguments[verb])
+            assert await client.get(REF) == await colleague.get(REF) != before
+            assert before not in await client.list("v1", "ConfigMap", "default")
+
+
+async def test_the_cache_outlives_a_dry_run_but_not_the_observation(cluster):
+    kubeconfig, _, colleague = cluster
+    with share_connections():
+        client = await connect_client("east", kubeconfig)
+        assert await client.get(REF) is None
+        await client.try_create(SETTINGS)
+        await colleague.create(SETTINGS)
+        assert await client.get(REF) is None
+    async with client:
+        assert await client.get(REF) is not None
+
+
+async def test_a_run_that_waits_sees_changes(cluster):
+    kubeconfig, _, colleague = cluster
+    options = RunOptions(journal=False)
+    run = Run(Command("deploy"), api.load("fabric-one-cluster"), options, Cancellation(), Backends())
+    with share_connections():
+        async with await connect_client("east", kubeconfig) as client:
+            await client.get(REF)
+            await colleague.create(SETTINGS)
+            run.warn("A notice does not end the observation.")
+            assert await client.get(REF) is None
+            run.emit(StepWaiting(step="a", cluster="east", waiting_for=("settings",)))
+            assert await client.get(REF) is not None
+
+
+@pytest.mark.parametrize("ending", ["write", "end"])
+async def test_a_late_response_is_not_served_to_later_requests(serve, tmp_path, ending):
+    was_read = asyncio.Event()
+    may_respond = asyncio.Event()
+
+    async def handler(request):
+        if request.method == "GET" and request.path.endswith(REF.name) and not was_read.is_set():
+            was_read.set()
+            await may_respond.wait()
+            return web.json_response({"state": "old"})
+        return web.json_response({"state": "new"})
+
+    with share_connections():
+        async with await connect_client(
+            "default", write_context(tmp_path / "k", server=await serve(handler))
+        ) as client:
+            slow = asyncio.create_task(client.get(REF))
+            await was_read.wait()
+            if ending == "write":
+                await client.patch(REF, {})
+            else:
+                end_observation()
+            may_respond.set()
+            assert await slow == {"state": "old"}
+            assert await client.get(REF) == {"state": "new"}
+
+
+async def test_a_refusal_is_cached_but_a_failure_is_not(serve, tmp_path):
+    statuses = [200, 409, 403]
+
+    async def handler(request):
+        return web.json_response({}, status=statuses.pop(0))
+
+    with share_connections():
+        async with await connect_client(
+            "default", write_context(tmp_path / "k", server=await serve(handler))
+        ) as client:
+            for expected in (409, 403, 403):
+                with pytest.raises(ApiError) as raised:
+                    await client.get(REF)
+                assert raised.value.status == expected
+
+
+async def test_clusters_with_the_same_url_and_context_name_share_nothing(serve, tmp_path):
+    async def read_through_proxy(name):
+        async def proxy(request):
+            return web.json_response({"cluster": name})
+
+        kubeconfig = write_context(tmp_path / name, server="http://127.0.0.1:9", **{"proxy-url": await serve(proxy)})
+        async with await connect_client("default", kubeconfig) as client:
+            return await client.get(REF)
+
+    with share_connections():
+        assert await read_through_proxy("east") == {"cluster": "east"}
+        assert await read_through_proxy("west") == {"cluster": "west"}
