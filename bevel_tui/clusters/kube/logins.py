@@ -132,9 +132,14 @@ class Login:
         return self._due
 
     async def get(self, *, is_chosen: bool) -> Credential:
-        """Return a valid credential. Raises AccessError."""
+        """Return a valid credential. Only a caller without one waits for the plugin. Raises AccessError."""
+        is_due = time.time() >= self._due
+        if self._credential is not None and time.time() < self._credential.expires:
+            if is_due and not self._is_running():
+                self._renew_in_background(is_chosen=is_chosen)
+            return self._credential
         is_second_try = self._failure is not None and self._is_running()
-        if (time.time() >= self._due or is_second_try) and not self._is_valid_while_renewed():
+        if is_due or is_second_try:
             with _stop_time_limits():
                 await (self._join_attending(is_asked=False) if is_chosen else self._ask_quietly())
         if self._credential is not None and (self._failure is None or time.time() < self._credential.expires):
@@ -158,9 +163,12 @@ class Login:
         tasks = (self._attending, self._attempt.task if self._attempt else None)
         return any(task is not None and not task.done() for task in tasks)
 
-    def _is_valid_while_renewed(self) -> bool:
-        """Whether requests can go on with the former credential, so that a slow login does not stop a Lease's renewal."""
-        return self._is_running() and self._credential is not None and time.time() < self._credential.expires
+    def _renew_in_background(self, *, is_chosen: bool) -> None:
+        """Start the plugin without waiting for it, so that a slow login cannot delay a request such as a Lease's renewal."""
+        if is_chosen:
+            self._attending = asyncio.create_task(self._attend(is_asked=False), name="login")
+        elif self._plugin.mode != "Always":
+            self._attempt = self._start(has_terminal=False, is_chosen=False)
 
     async def _ask_quietly(self) -> None:
         if self._attempt is None or self._attempt.task.done():

@@ -228,14 +228,21 @@ async def test_login_ends_although_its_browser_stays_open(company):
     os.kill(int((company.folder / "browser").read_text()), signal.SIGKILL)  # raises an error if it is gone
 
 
-async def test_credential_is_renewed_once_before_it_expires(company, monkeypatch):
+@pytest.mark.parametrize("is_chosen", [True, False])
+async def test_a_valid_credential_is_renewed_once_in_the_background(company, monkeypatch, is_chosen):
     ends = time.time() + 3600
-    path = company.write("", expires=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(ends)))
-    async with await KubeClient.connect("c0", path) as client:
+    stall_renewal = "[ $(wc -l < starts) = 1 ] || until [ -f done ]; do sleep 0.02; done"
+    path = company.write(stall_renewal, expires=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(ends)))
+    async with await KubeClient.connect("c0", path) as client, asyncio.timeout(20):
+        client.credentials.is_chosen = is_chosen
         monkeypatch.setattr(time, "time", lambda: ends - 30)
         for _ in range(3):
             await client.request("GET", "/apis")
-    assert company.tokens == ["secret-1", *["secret-2"] * 3]
+        assert company.tokens == ["secret-1"] * 4
+        (company.folder / "done").touch()
+        while company.tokens[-1] != "secret-2":
+            await client.request("GET", "/apis")
+    assert company.starts == 2
 
 
 async def forward(client):
