@@ -103,7 +103,7 @@ def command(
             async with aclosing(run) as renewals:
                 async for renewal in renewals:
                     print_renewal(renewal)
-        return _describe_success(network, work, new_keys)
+        return _describe_success(network, work, new_keys, is_complete=work == list(due))
 
     for sentence in asyncio.run(renew()):
         if output == "text":
@@ -117,12 +117,14 @@ def _write_question(network: Network, work: list[Renewal], new_keys: tuple[str, 
     return f"Renew {len(work)} identities of network {network.name} in {describe_contexts(network)}, and restart the nodes that use them one at a time?"
 
 
-def _describe_success(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> list[str]:
+def _describe_success(
+    network: Network, work: list[Renewal], new_keys: tuple[str, ...], *, is_complete: bool
+) -> list[str]:
     from bevel_tui.views.renewal import list_next_steps
 
     if new_keys:
         return ["Next, give applications the new keys (`bevel-tui connect`), and make a new backup."]
-    return [
-        "bevel-tui renewed all certificates that expire within the specified period.",
-        *list_next_steps(network, work),
-    ]
+    summary = "bevel-tui renewed all certificates that expire within the specified period."
+    if not is_complete:
+        summary = 'bevel-tui renewed the due certificates, except those marked "not renewed".'
+    return [summary, *list_next_steps(network, work)]

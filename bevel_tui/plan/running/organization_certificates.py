@@ -45,6 +45,8 @@ class OrganizationCertificates:
     ca_renewed: bool = False
     #: whether the CA's certificate is due
     ca_due: bool = False
+    #: why the CA's certificate is not renewed although it would be due
+    ca_left: str = ""
     due: tuple[EnrolledIdentity, ...] = ()
     #: identities that cannot be renewed, each with the reason
     left: tuple[tuple[EnrolledIdentity, str], ...] = ()
@@ -71,6 +73,8 @@ class OrganizationCertificates:
         """Report the planned renewals, and the identities that cannot be renewed."""
         if self.ca_due:
             yield self.report_ca("due", _CUT_OFF if self.known.ca_before else "")
+        if self.ca_left:
+            yield self.report_ca("left", self.ca_left)
         for identity in self.due:
             reason = "its CA has a new certificate" if identity.outdated else ""
             yield self.report("due", identity, _CUT_OFF if identity.cut_off else reason)

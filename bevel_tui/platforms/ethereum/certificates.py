@@ -15,7 +15,7 @@ UNUSED = ()
 NOT_RENEWED: Mapping[str, str] = {}
 #: Tessera remembers the certificates of other organizations by their common names, and refuses another one with the
 #: same name (Consensys/tessera: TrustOnFirstUseManager)
-_TLS = SelfSignedSecret(vault="tlscerts", vault_readers="tessera-statefulset", remembered=True)
+_TLS = SelfSignedSecret(vault="tlscerts", vault_readers="tessera-statefulset", remembered=True, has_chart_ca=True)
 _GATEWAY = RenewalAdvice(
     "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. No nodes are restarted."
 )

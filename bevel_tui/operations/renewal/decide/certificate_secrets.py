@@ -13,7 +13,13 @@ from bevel_tui.plan.running.organization_certificates import read_expiry
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret, certificates_in
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
+from bevel_tui.platforms.common.renewal.renewal_records import (
+    BEFORE,
+    describe_issuer,
+    is_authority,
+    is_self_signed,
+    parse_certificate,
+)
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.certificates import read_pem
 from bevel_tui.reachability.protocols.tls import names_any_of
@@ -55,6 +61,12 @@ class CertificateSecret:
             if server_certificate is not None and not names_any_of(server_certificate, (name,))
         )
 
+    @property
+    def has_outside_issuer(self) -> bool:
+        """Whether somebody else issued the certificate, so that signing it with its own key would break their chain."""
+        certificate = parse_certificate(self.pem)
+        return not is_self_signed(certificate) and (is_authority(certificate) or not self.own.has_chart_ca)
+
     def is_due(self, deadline: float) -> bool:
         """Whether its renewal is unfinished, it lacks a name, or a certificate expires before the deadline."""
         return bool(self.before or self.lacks) or min(map(read_expiry, self.now.values())) < deadline
@@ -86,7 +98,10 @@ def find_due_secrets(
         for secret in map(KubeObject, secrets):
             tls = _read_secret(org, secret, certificates.self_signed(network, org, secret.name))
             if tls is not None and tls.is_due(deadline):
-                due.append(tls)
+                if tls.has_outside_issuer:
+                    unrenewable.append(tls.report("left", describe_issuer(parse_certificate(tls.pem))))
+                else:
+                    due.append(tls)
             if fact := _find_first_expiry(secret, certificates.NOT_RENEWED, deadline):
                 unrenewable.append(_report_unrenewable(org, fact, certificates.NOT_RENEWED[fact.key]))
     return due, unrenewable

@@ -16,7 +16,13 @@ from bevel_tui.plan.running.organization_certificates import (
 )
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.plan.running.user_states import find_record, find_users, list_unfinished
-from bevel_tui.platforms.common.renewal.renewal_records import REVOKED, EnrolledIdentity
+from bevel_tui.platforms.common.renewal.renewal_records import (
+    REVOKED,
+    EnrolledIdentity,
+    describe_issuer,
+    is_self_signed,
+    parse_certificate,
+)
 from bevel_tui.records.effects import USER
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object
@@ -29,6 +35,7 @@ _RECENT = timedelta(days=30)
 _EXPIRED = (
     "the ledger identifies this administrator by its certificate, which must be valid to register its replacement"
 )
+_LIMITED_BY_CA = "no certificate can outlive its CA, so the CA has to be renewed first"
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,11 +125,16 @@ def _decide_due_certificates(
         elif identity.state != REVOKED:
             left.append((identity, barred[identity.name]))
     expiring = [identity for identity in renewable if _is_due(identity, now + wanted.within)]
-    org.ca_due = _is_ca_due(org, wanted, now, has_due_identities=bool(expiring))
+    if _is_ca_due(org, wanted, now, has_due_identities=bool(expiring)):
+        ca = parse_certificate(org.known.ca_before or org.known.ca)
+        org.ca_due = is_self_signed(ca)
+        org.ca_left = "" if org.ca_due else describe_issuer(ca)
     due = []
     for identity in renewable if org.ca_due else expiring:
         if _is_locked_out(org, identity, now):
             left.append((identity, _EXPIRED))
+        elif org.ca_left and _is_limited_by_ca(org, identity, now):
+            left.append((identity, _LIMITED_BY_CA))
         else:
             due.append(identity)
     org.due, org.left = tuple(due), tuple(left)
@@ -141,6 +153,11 @@ def _is_ca_due(org: OrganizationCertificates, wanted: RenewalScope, now: float, 
     seconds_left = read_expiry(org.known.ca) - now
     is_needed = seconds_left < wanted.within or (has_due_identities and seconds_left < _CA_LASTS)
     return (wanted.authorities or is_needed) and not org.ca_renewed
+
+
+def _is_limited_by_ca(org: OrganizationCertificates, identity: EnrolledIdentity, now: float) -> bool:
+    """Whether the CA's present certificate leaves no room for a later expiry date."""
+    return not identity.cut_off and read_expiry(org.known.ca) <= max(now, *(entry.ends for entry in identity.held))
 
 
 def _is_locked_out(org: OrganizationCertificates, identity: EnrolledIdentity, now: float) -> bool:

@@ -22,6 +22,8 @@ class SelfSignedSecret:
     key: str = "tls.key"
     trusted: str | None = None
     vault: str
+    #: whether Bevel's chart signs the certificate with a throwaway CA. Otherwise only a self-signed one is the chart's
+    has_chart_ca: bool = False
     #: label ``app.kubernetes.io/name`` of pods that read the certificate from Vault when they start
     vault_readers: str | None = None
     #: whether peers remember certificates by their common name and refuse another one with the same name

@@ -13,6 +13,8 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import Encoding
 
+from bevel_tui.platforms.common.renewal.renewal_records import is_authority, is_self_signed
+
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives import hashes
     from cryptography.hazmat.primitives.asymmetric.types import CertificateIssuerPrivateKeyTypes
@@ -30,7 +32,7 @@ class LongerCertificate:
 
     It begins with `old`, or at `begins` if given, because ledgers refuse certificates that begin before their CA's.
     `common_name` replaces that of the subject, and `names` are added to its DNS names. Raises ValueError for unreadable
-    PEM and for keys that are neither EC nor RSA.
+    PEM, for keys that are neither EC nor RSA, and for an intermediate CA that would become a root.
     """
 
     def __init__(
@@ -44,6 +46,8 @@ class LongerCertificate:
         names: Sequence[str] = (),
     ) -> None:
         self._old = x509.load_pem_x509_certificate(old)
+        if issuer is None and is_authority(self._old) and not is_self_signed(self._old):
+            raise ValueError("only its issuer can renew an intermediate CA")
         self._subject = _with_common_name(self._old.subject, common_name) if common_name else self._old.subject
         self._issuer = x509.load_pem_x509_certificate(issuer) if issuer else self._old
         self._names = tuple(names)
@@ -79,7 +83,7 @@ class LongerCertificate:
             .not_valid_before(self._begins)
             .not_valid_after(self._ends)
         )
-        signs_itself_now = self._issuer is old and not _self_signed(old)
+        signs_itself_now = self._issuer is old and not is_self_signed(old)
         alternative_names: list[x509.GeneralName] = []
         for extension in old.extensions:
             if signs_itself_now and isinstance(extension.value, x509.AuthorityKeyIdentifier):
@@ -92,17 +96,6 @@ class LongerCertificate:
             added = [dns_name for dns_name in map(x509.DNSName, self._names) if dns_name not in alternative_names]
             builder = builder.add_extension(x509.SubjectAlternativeName([*alternative_names, *added]), critical=False)
         return builder.sign(imitate_signing_key(self._issuer, signature), cast("hashes.SHA256", self._hash))
-
-
-def _self_signed(certificate: x509.Certificate) -> bool:
-    """Whether its own key signed it. Equal names do not prove that: Corda's database and its CA have the same."""
-    from cryptography.exceptions import InvalidSignature
-
-    try:
-        certificate.verify_directly_issued_by(certificate)
-    except (InvalidSignature, TypeError, ValueError):
-        return False
-    return True
 
 
 def _with_common_name(name: x509.Name, common_name: str) -> x509.Name:

@@ -118,6 +118,29 @@ def parse_certificate(pem: bytes) -> Certificate:
     return x509.load_pem_x509_certificate(pem)
 
 
+def is_self_signed(certificate: Certificate) -> bool:
+    """Whether its own key signed it. Equal names do not prove that: Corda's database and its CA have the same."""
+    from cryptography.exceptions import InvalidSignature
+
+    try:
+        certificate.verify_directly_issued_by(certificate)
+    except (InvalidSignature, TypeError, ValueError):
+        return False
+    return True
+
+
+def is_authority(certificate: Certificate) -> bool:
+    """Whether it may sign other certificates."""
+    from cryptography.x509 import BasicConstraints
+
+    return any(isinstance(each.value, BasicConstraints) and each.value.ca for each in certificate.extensions)
+
+
+def describe_issuer(certificate: Certificate) -> str:
+    """Why bevel-tui does not renew a certificate that somebody else issued, and who has to."""
+    return f"it is not self-signed, so its issuer has to renew it ({certificate.issuer.rfc4514_string()})"
+
+
 def subject_values(certificate: Certificate, attribute: str) -> tuple[str, ...]:
     """The values of ``CN`` or ``OU`` in a certificate's subject."""
     from cryptography.x509.oid import NameOID

@@ -1,0 +1,105 @@
+"""`renew` leaves a certificate to its issuer if signing it with its own key would break the chain."""
+
+from __future__ import annotations
+
+import base64
+import time
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+
+from bevel_tui import api
+from bevel_tui.operations.renewal.decide.decide_renewal import list_due_renewals
+from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
+from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.running.running import NotObserved, ObjectList, ObservedCluster, Running
+from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.fabric.renewal.identities import CA_SECRET
+from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, key_pem, make_subject, new_key
+
+DAY = 86400.0
+ROOT, ROOT_KEY = create_authority(make_subject("", "Head office"), [], days=9000)
+ASK_ISSUER = "it is not self-signed, so its issuer has to renew it (CN=Head office)"
+
+
+def create_intermediate(days):
+    key = new_key()
+    now = datetime.now(UTC)
+    builder = x509.CertificateBuilder(
+        make_subject("", "Head office"), make_subject("", "Branch"), key.public_key(), 1, now, now + timedelta(days)
+    ).add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
+    certificate = builder.sign(serialization.load_pem_private_key(ROOT_KEY, None), hashes.SHA256())
+    return certificate.public_bytes(serialization.Encoding.PEM), key_pem(key)
+
+
+def list_reports(preset, secrets, *, authorities=False):
+    """(state, role, text) of each report about the first organization, if all namespaces have these Secrets."""
+    network = api.load(preset)
+    objects = [
+        {
+            "metadata": {"name": name, "namespace": "any"},
+            "data": {key: base64.b64encode(value).decode() for key, value in data.items()},
+        }
+        for name, data in secrets.items()
+    ]
+    clusters = {cluster.name: ObservedCluster(cluster.context) for cluster in network.clusters}
+    answers = {}
+    running = Running(network.name, clusters, answers, time.time())
+    proposal = Proposal(command=Command("operate"), running=running, network=network, plan=build(network))
+    while True:
+        try:
+            reports = list_due_renewals(proposal, RenewalScope(30 * DAY, authorities)).list_reports()
+        except NotObserved as missing:
+            answers.update({each: objects if isinstance(each, ObjectList) else None for each in missing.questions})
+        else:
+            first = network.organizations[0].name
+            return [(each.state, each.role, each.text) for each in reports if each.organization == first]
+
+
+def make_fabric_secrets(ca, ca_key, peer_days):
+    peer, key = issue_certificate(make_subject("", "peer0", "peer"), [], ca, ca_key, days=peer_days)
+    return {CA_SECRET: {"tls.crt": ca, "tls.key": ca_key}, "peer0-msp": {"signcerts": peer, "keystore": key}}
+
+
+@pytest.mark.parametrize(
+    ("ca_days", "peer_days", "authorities", "others"),
+    [
+        (3000, 300, True, []),
+        (100, 10, False, [("due", "peer", "")]),
+        (10, 10, False, [("left", "peer", "no certificate can outlive its CA, so the CA has to be renewed first")]),
+    ],
+)
+def test_intermediate_fabric_ca_is_left_to_its_issuer(ca_days, peer_days, authorities, others):
+    secrets = make_fabric_secrets(*create_intermediate(ca_days), peer_days)
+    reports = list_reports("fabric-one-cluster", secrets, authorities=authorities)
+    assert reports == [("left", "ca", ASK_ISSUER), *others]
+
+
+def test_self_signed_fabric_ca_is_renewed():
+    reports = list_reports("fabric-one-cluster", make_fabric_secrets(ROOT, ROOT_KEY, 300), authorities=True)
+    assert reports == [("due", "ca", ""), ("due", "peer", "")]
+
+
+@pytest.mark.parametrize(
+    ("preset", "is_ca", "state"),
+    [
+        ("besu-one-cluster", True, "left"),
+        ("quorum-one-cluster", True, "left"),
+        ("besu-one-cluster", False, "due"),
+        ("corda-one-cluster", False, "left"),
+        ("corda-enterprise-one-cluster", True, "left"),
+    ],
+)
+def test_tls_secret_is_renewed_only_if_a_chart_can_have_issued_it(preset, is_ca, state):
+    leaf = issue_certificate(make_subject("", "gateway"), [], ROOT, ROOT_KEY, days=10)
+    certificate, key = create_intermediate(10) if is_ca else leaf
+    (report,) = list_reports(preset, {"tls-tls-certs": {"tls.crt": certificate, "tls.key": key}})
+    assert report == (state, "tls", ASK_ISSUER if state == "left" else "")
+
+
+def test_signing_step_refuses_to_turn_an_intermediate_ca_into_a_root():
+    with pytest.raises(ValueError, match="only its issuer can renew an intermediate CA"):
+        LongerCertificate(create_intermediate(10)[0], datetime.now(UTC) + timedelta(days=1000))
