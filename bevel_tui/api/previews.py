@@ -75,10 +75,12 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
 async def compare_export(network: Network) -> list[str]:
     """The releases of a deployed network that an export would change. Raises BevelError if its nodes would leave the ledger."""
     from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.clusters.require_members import require_members
     from bevel_tui.operations.deploy.propose import propose
     from bevel_tui.plan.decide.export_rules import list_differing_releases
 
-    async with propose(network, RunOptions(), "read") as (proposal, _):
+    async with propose(network, RunOptions(), "read") as (proposal, clusters):
+        await require_members(network, clusters)
         return list_differing_releases(proposal)
 
 

@@ -64,7 +64,7 @@ def _read_deployed_preset(name: str | None, contexts: tuple[str, ...], kubeconfi
     from bevel_tui.network.save import dump
 
     try:
-        deployed = find_deployed_network(name, contexts, kubeconfig)
+        deployed = find_deployed_network(name, contexts, kubeconfig, accepts_copies=True)
     except NotDeployedError as error:
         if name is None or contexts:
             raise

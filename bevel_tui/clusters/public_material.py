@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from bevel_tui.clusters.connect_clusters import Connect, close_connections, connect_client, connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.require_members import require_members
 from bevel_tui.network.model import Network
 from bevel_tui.plan.private_material_filter import looks_private
 from bevel_tui.records.errors import BevelError
@@ -50,6 +51,7 @@ async def read(
         return Published({}, ())
     clusters, failures = await connect_some(network, {p.cluster for p in sorted_places}, kubeconfig, open_cluster)
     try:
+        await require_members(network, clusters)
         results = await gather_all(_read_text(clusters.get(place.cluster), place, failures) for place in sorted_places)
     finally:
         await close_connections(clusters.values())

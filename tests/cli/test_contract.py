@@ -14,11 +14,11 @@ from bevel_tui.api import contracts
 from bevel_tui.cli import cli
 from bevel_tui.cli.common import deployed_network
 from bevel_tui.clusters import local_networks
-from bevel_tui.clusters.kube.contexts import ContextChoice
-from bevel_tui.clusters.state.find_networks import FoundNetwork, NetworkSearch, RecordCopy
+from bevel_tui.clusters.state.find_networks import FoundNetwork, NetworkSearch
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump
+from bevel_tui.plan.running.placement import Site
 from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory
 from bevel_tui.records.contracts import ContractResult
 
@@ -26,9 +26,11 @@ from bevel_tui.records.contracts import ContractResult
 def deploy_as_carrier(preset: str, source: Path, monkeypatch: pytest.MonkeyPatch) -> tuple[Network, api.RunOptions]:
     """Return what the API gets. This operator has deployed all organizations of the preset."""
     stored = api.load(preset).model_copy(update={"name": "trade"})
-    history = StoredHistory({NETWORK_KEY: dump(stored)})
-    copies = [RecordCopy(ContextChoice(cluster.context), "", cluster.name, history) for cluster in stored.clusters]
-    search = NetworkSearch((FoundNetwork(stored.name, copies),), {}, False, None)
+    sites = [
+        Site("trade", cluster.context, "", StoredHistory({NETWORK_KEY: dump(stored), "cluster": cluster.name}))
+        for cluster in stored.clusters
+    ]
+    search = NetworkSearch((FoundNetwork(stored.name, sites),), {}, False, None)
     monkeypatch.setattr(deployed_network, "find_networks", AsyncMock(return_value=search))
     deploy = AsyncMock(return_value=ContractResult(contract="asset"))
     monkeypatch.setattr(contracts, "deploy_contract", deploy)

@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from bevel_tui.plan.running.cluster_identities import KEY, describe_other_cluster, find_namesakes, recorded_uids
+from bevel_tui.plan.running.cluster_identities import KEY, Home, describe_other_cluster, format_homes, read_homes
 
 RECORDED = {"east": "uid-1", "west": "uid-2"}
 
@@ -25,22 +25,12 @@ def test_another_cluster_is_recognized_by_its_uid(uid: str, recorded: dict[str, 
     assert describe_other_cluster("east", uid, recorded) == expected
 
 
-def test_inventories_of_earlier_versions_have_no_identities() -> None:
-    earlier, edited = {"network.yaml": "kind: Network"}, {KEY: "east"}
-    assert recorded_uids([earlier, edited]) == {}
-    assert recorded_uids([earlier, {KEY: json.dumps(RECORDED)}]) == RECORDED
+def test_records_of_earlier_versions_have_no_homes_or_no_moves() -> None:
+    assert read_homes({"network.yaml": "kind: Network"}) == read_homes({KEY: "east"}) == {}
+    assert read_homes({KEY: json.dumps(RECORDED)}) == {"east": Home("uid-1"), "west": Home("uid-2")}
 
 
-@pytest.mark.parametrize(
-    ("known_in_west", "west_uid", "namesakes"),
-    [
-        (RECORDED, "uid-2", []),
-        ({"east": "uid-3", "west": "uid-4"}, "uid-4", ["west"]),
-        ({"east": "uid-3", "west": "uid-4"}, "", ["west"]),  # the user may not read namespace kube-system
-        ({"west": "uid-4"}, "uid-4", ["west"]),  # the namesake has only this cluster
-        ({"east": "uid-1", "west": "uid-4"}, "uid-4", []),  # a replacement, whose deployment has not reached east yet
-        (RECORDED, "uid-4", []),  # another program has copied the cluster with its records
-    ],
-)
-def test_records_of_a_namesake_are_recognized(known_in_west, west_uid, namesakes) -> None:
-    assert find_namesakes({"east": RECORDED, "west": known_in_west}, {"east": "uid-1", "west": west_uid}) == namesakes
+def test_a_network_that_never_moved_is_stored_as_before() -> None:
+    assert format_homes({"east": Home("uid-1"), "west": Home("uid-2")}) == {KEY: json.dumps(RECORDED)}
+    moved = {"east": Home("uid-1"), "west": Home("uid-3", 2)}
+    assert read_homes(format_homes(moved)) == moved

@@ -46,8 +46,13 @@ class NotDeployedError(BevelError):
     """No context that can be read has the network."""
 
 
-def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig: str | None) -> DeployedNetwork:
-    """Find the network of this name, or the only one. `contexts`: the values of --context. Raises BevelError."""
+def find_deployed_network(
+    name: str | None, contexts: Sequence[str], kubeconfig: str | None, *, accepts_copies: bool = False
+) -> DeployedNetwork:
+    """Find the network of this name, or the only one. `contexts`: the values of --context. Raises BevelError.
+
+    `accepts_copies` is for a command that only prints the stored preset, which the user needs after a restore.
+    """
     try:
         search = _search(name, contexts, kubeconfig)
     except BevelError as error:
@@ -57,12 +62,15 @@ def find_deployed_network(name: str | None, contexts: Sequence[str], kubeconfig:
         raise _describe_no_network(search, name)
     if len(networks) > 1:
         raise _describe_several_networks(networks)
+    if networks[0].conflict is not None and not accepts_copies:
+        raise networks[0].conflict
     network = use_contexts(networks[0].parse(), [context for context in contexts if _CLUSTER.match(context)])
     return DeployedNetwork(network, networks[0], tuple(search.failures))
 
 
 def _search(name: str | None, contexts: Sequence[str], kubeconfig: str | None) -> NetworkSearch:
-    return asyncio.run(find_networks(name, [_CLUSTER.sub("", context) for context in contexts], kubeconfig))
+    assigned = [_CLUSTER.sub("", context) for context in contexts if _CLUSTER.match(context)]
+    return asyncio.run(find_networks(name, [_CLUSTER.sub("", context) for context in contexts], kubeconfig, assigned))
 
 
 def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:
@@ -140,10 +148,10 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
 def list_operated(found: FoundNetwork) -> set[str]:
     """The organizations that the last deployment to any of the clusters that were found has managed there."""
     operated = set()
-    for copy in found.copies:
-        if text := copy.history.last_inventory.get(NETWORK_KEY):
+    for site in found.sites:
+        if text := site.history.last_inventory.get(NETWORK_KEY):
             stored = parse_inventory(found.name, text)
-            operated |= {each.name for each in stored.organizations if each.managed and each.cluster == copy.cluster}
+            operated |= {each.name for each in stored.organizations if each.managed and each.cluster == site.cluster}
     return operated
 
 

@@ -12,6 +12,7 @@ import bevel_tui
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.plan.running.cluster_identities import MOVED_TO
 from bevel_tui.plan.running.stored_records import (
     MATRIX,
     NETWORK_KEY,
@@ -58,7 +59,8 @@ async def write(client: ClusterClient, wanted: MutableObject, *, replaces_labels
     if is_current(record, wanted["data"]):
         return False
     record["data"], metadata = wanted["data"], record["metadata"]
-    get_mutable(metadata, "annotations").pop(RESTORED, None)
+    for mark in (RESTORED, MOVED_TO):
+        get_mutable(metadata, "annotations").pop(mark, None)
     if replaces_labels:
         metadata["labels"] = {}
     for kind in ("labels", "annotations"):

@@ -25,7 +25,6 @@ from bevel_tui.plan.running.stored_records import (
     founding_ref,
     make_history,
     recall_network,
-    recall_uids,
     select_inventory,
 )
 from bevel_tui.records.labels import HOME, MANAGED_BY, PART_OF, US
@@ -34,7 +33,7 @@ from bevel_tui.records.objects import MutableObject
 from bevel_tui.tasks import gather_all
 
 ref = founding_ref
-__all__ = ["LEAVING_KEY", "StoredHistory", "recall_network", "recall_uids", "ref", "select_inventory"]
+__all__ = ["LEAVING_KEY", "StoredHistory", "recall_network", "ref", "select_inventory"]
 
 
 async def read_history(client: ClusterClient, network: str) -> StoredHistory:
@@ -46,21 +45,23 @@ def document(
     past: Past,
     network: str,
     keys: Mapping[str, fingerprints.Fingerprint] | None = None,
-    uids: Mapping[str, str] | None = None,
+    homes: Mapping[str, cluster_identities.Home] | None = None,
 ) -> MutableObject:
     """Return the ConfigMap for a past. It has no network label, because that label selects the inventories.
 
     A label for each organization with keys tells diagnosis about them, which reads no values of ConfigMaps. `keys` are
-    the fingerprints of the organizations, and `uids` the identities of the clusters.
+    the fingerprints of the organizations, and `homes` the identities of the clusters.
     """
-    facts = {fingerprints.KEY: keys, cluster_identities.KEY: uids}
+    data = to_data(past) | cluster_identities.format_homes(homes or {})
+    if keys:
+        data[fingerprints.KEY] = json.dumps(keys, sort_keys=True)
     created = {f"{CREATED}{name}": "true" for name in sorted(past.created)}
     labels = {MANAGED_BY: US, PART_OF: network, **created}
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "metadata": {"name": ref(network).name, "namespace": HOME, "labels": labels},
-        "data": to_data(past) | {key: json.dumps(value, sort_keys=True) for key, value in facts.items() if value},
+        "data": data,
     }
 
 

@@ -64,7 +64,8 @@ async def restore(
         await _wait_for_deletion(access, backup)
         rule = partial(decide_restore, backup, allowed)
         decide = partial(evaluate_in, access, rule, backup.network, {NodesInFormerCluster: read_former_nodes})
-        if not (await decide()).missing and not backup.vault:
+        proposal = await decide()
+        if not (proposal.missing or proposal.outdated or backup.vault):
             return 0
         async with hold_network_leases({backup.cluster: access.client}, backup.network, lost=lambda why: None):
             return await execute(await decide(), access, backup, vault)
@@ -81,6 +82,8 @@ async def execute(proposal: RestoreProposal, access: ConnectedCluster, backup: B
         created = [
             await create_missing(access.client, _mark_restored(KubeObject(obj), backup)) for obj in proposal.missing
         ]
+    for record in proposal.outdated:
+        await access.client.replace(_mark_restored(KubeObject(record), backup))
     if not all(created):  # a controller of the cluster has created objects meanwhile, which may contradict the backup
         await evaluate_in(access, partial(list_missing_objects, backup), backup.network)
     return sum(created) + written

@@ -7,6 +7,7 @@ from contextlib import aclosing
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.require_members import require_members
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
@@ -36,6 +37,7 @@ async def read_domain_states(
     options, backends, plan = options or RunOptions(), parts or Backends(), plan or build(network)
     names = {step.cluster for step in _list_own_domains(plan)}
     async with open_clusters(network, names, options.kubeconfig, backends.connect) as clusters:
+        await require_members(network, clusters)
         if find_undecided(plan):
             proposal = await make_proposal(network, clusters, make_command("read", options), options, backends)
             network, plan = proposal.network, proposal.plan

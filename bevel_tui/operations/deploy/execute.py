@@ -79,6 +79,7 @@ async def _change_clusters(
 
     The checks from inside count as pending until they have ended. Raises BevelError.
     """
+    from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
     from bevel_tui.operations.deploy.remove.rollback import roll_back
     from bevel_tui.operations.deploy.revoke_users import begin_revocations
 
@@ -88,6 +89,7 @@ async def _change_clusters(
         await confirm_proposal(run, names)
         if taken_over:
             await confirm_steps(ctx)
+        await retire_predecessors(run)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
         await volumes.mark_before_changes(
             run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()

@@ -11,8 +11,10 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.chain_height import read_chain_height
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, begin_observation, list_namespace_questions, read_answers
+from bevel_tui.operations.deploy.moved_clusters import read_predecessor
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
+from bevel_tui.plan.decide.placement_rules import FindPredecessor
 from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.ledger_members import LedgerMembers
 from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks, OtherCluster
@@ -49,6 +51,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
     return {
         FormerCluster: connect,
         OtherCluster: partial(_look_at_cluster, options, backends),
+        FindPredecessor: partial(read_predecessor, options.kubeconfig),
         LedgerMembers: partial(backends.members, clusters),
         NewestBlocks: read_blocks,
         ChainHeight: read_height,

@@ -9,6 +9,7 @@ from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from contextlib import aclosing, asynccontextmanager
 
 from bevel_tui.clusters.operation import NetworkOperation
+from bevel_tui.clusters.require_members import require_members
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.operations.deploy.backends import Backends
@@ -77,6 +78,7 @@ async def open_ledger(
     Raises BevelError, also for what a cluster refuses later. `describe_refusal` gets the cause of a LedgerUnreadable.
     """
     async with open_reachable_clusters(network, kubeconfig, (parts or Backends()).connect) as (clusters, errors):
+        await require_members(network, clusters)
         proposal = await NetworkOperation(network, clusters, changes=changes).decide(lambda proposal: proposal)
         if not errors:
             require_domains(proposal.network, proposal.plan)

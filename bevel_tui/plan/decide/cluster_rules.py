@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterable, Sequence
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
+from bevel_tui.plan.decide.placement_rules import list_misplacements
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
@@ -24,31 +25,30 @@ from bevel_tui.records.steps import Step
 from bevel_tui.records.text.address_names import is_placeholder
 from bevel_tui.records.text.shell import quoted
 
-NAMESAKE = "a cluster of another network with the same name"
 #: the settings of a platform that tell two ledgers apart
 _LEDGER_SETTINGS = ("type", "consensus", "chain_id", "network_id", "chain")
 
 
 def list_wrong_clusters(proposal: Proposal) -> list[Effect]:
-    """Return the use of each cluster that is not the recorded one. No consent allows it.
+    """Return the use of each cluster that is not the recorded one.
 
     A replacement for a lost cluster is not wrong: it is empty, or has the records of a backup or the recorded keys.
     """
     running = proposal.running
-    recorded = stored_records.recall_uids(running.records)
+    recorded = running.placement.uids
     effects = []
     for name, cluster in running.clusters.items():
         running.require_identity(name)
-        subject = NAMESAKE if name in running.namesakes else ""
         stored = running.records_in(name)
-        if not subject and not stored.is_restored:
-            # whoever may not read the identity can still see under which name the cluster has stored the network
-            uid = running.identities.get(name) or recorded.get(stored.name_cluster(""), "")
-            subject = cluster_identities.describe_other_cluster(name, uid, recorded)
+        if stored.is_restored or name in running.namesakes:
+            continue
+        # whoever may not read the identity can still see under which name the cluster has stored the network
+        uid = running.identities.get(name) or recorded.get(stored.name_cluster(""), "")
+        subject = cluster_identities.describe_other_cluster(name, uid, recorded)
         if subject and (subject != cluster_identities.UNKNOWN or _has_unproven_data(proposal, name)):
             words = {"network": running.network, "context": quoted(cluster.context)}
             effects.append(Effect(action="use-cluster", subject=subject, cluster=name, words=words))
-    return effects
+    return [*list_misplacements(proposal), *effects]
 
 
 def list_other_ledger(proposal: Proposal) -> list[Effect]:
@@ -113,7 +113,7 @@ def list_renamed_clusters(
 
 def _match_identities(running: Running, added: Collection[str], dropped: Collection[str]) -> dict[str, str]:
     """Return the former name of each added cluster that has the identity of a dropped one."""
-    recorded = {uid: name for name, uid in stored_records.recall_uids(running.records).items() if name in dropped}
+    recorded = {uid: name for name, uid in running.placement.uids.items() if name in dropped}
     return {name: recorded[uid] for name, uid in running.identities.items() if name in added and uid in recorded}
 
 

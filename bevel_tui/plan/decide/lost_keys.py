@@ -79,7 +79,7 @@ def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step])
             )
             for loss in losses
         )
-    recorded_uids = stored_records.recall_uids(running.records)
+    recorded_uids = running.placement.uids
     is_all_gone = sum(loss.subject == _EVERYTHING for loss in losses) == len(candidates)
     losses = _add_unknown_clusters(running, mark_listed(losses, past, network), recorded_uids)
     is_presumed = is_all_gone and set(running.identities.values()).isdisjoint(recorded_uids.values())

@@ -18,7 +18,6 @@ from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
 from bevel_tui.plan.running.questions import OtherCluster
 from bevel_tui.plan.running.running import NoAnswer, Running, pair_each
@@ -128,7 +127,7 @@ def _observe_cluster(proposal: Proposal, past: PermanentFacts, cluster: str) -> 
     running = proposal.running
     if cluster in running.clusters:
         return running
-    uid = stored_records.recall_uids(running.records).get(cluster)
+    uid = running.placement.uids.get(cluster)
     if uid is None:  # another operator's
         return None
     is_listed = any(each.name == cluster for each in proposal.network.clusters)

@@ -16,6 +16,7 @@ from functools import cached_property
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from bevel_tui.plan.running import cluster_identities, stored_records
+from bevel_tui.plan.running.placement import Placement, Site, Standing, resolve_placement
 from bevel_tui.plan.running.stored_records import StoredHistory
 from bevel_tui.plan.running.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
@@ -245,20 +246,26 @@ class Running:
         return stored_records.make_history(*apply_to_each(lambda ref: self.get(cluster, ref), refs))
 
     @cached_property
-    def namesakes(self) -> tuple[str, ...]:
+    def placement(self) -> Placement:
+        """What each connected cluster is to the network, and where the records place the network."""
+        sites = {}
+        for name, history in pair_each(self.records_in, self.clusters):
+            cluster = self.clusters[name]
+            sites[name] = Site(
+                self.network, cluster.context, self.identities.get(name, ""), history, cluster.kubeconfig
+            )
+        return resolve_placement(sites)
+
+    @property
+    def namesakes(self) -> Sequence[str]:
         """The clusters whose records are those of another network with the same name."""
-        recorded = {
-            name: stored_records.recall_uids({name: stored})
-            for name, stored in pair_each(self.records_in, self.clusters)
-            if (stored.founding or stored.inventory) and not stored.is_restored
-        }
-        return tuple(cluster_identities.find_namesakes(recorded, self.identities))
+        return self.placement.select(Standing.NAMESAKE)
 
     @cached_property
     def records(self) -> Mapping[str, StoredHistory]:
-        """The network's records in the clusters of the preset. Those of a namesake do not count."""
+        """The network's records in the clusters of the preset. Those that the placement ignores are empty."""
         return {
-            name: StoredHistory() if name in self.namesakes else self.records_in(name)
+            name: StoredHistory() if name in self.placement.ignored else self.records_in(name)
             for name, cluster in self.clusters.items()
             if not cluster.is_former
         }

@@ -2,7 +2,7 @@
 
 The inventory has the last preset, and exists while the network runs. The founding record has the permanent facts
 (`network.history`), and stays as long as the data. The records of several clusters can differ after an interruption or a
-restore, so the functions here select those that count.
+restore. `placement` decides which clusters belong to the network, and the functions here select among their records.
 """
 
 from __future__ import annotations
@@ -75,6 +75,8 @@ class StoredHistory:
     founding_backup: str = ""
     #: the mark of the inventory while checks are pending (`MATRIX` or `TRANSACTION`)
     pending_checks: str | None = None
+    #: the cluster that has replaced this one, if the deployment that moved it could reach this one
+    successor: cluster_identities.Home | None = None
 
     @property
     def is_restored(self) -> bool:
@@ -97,7 +99,7 @@ class StoredHistory:
 
     def name_cluster(self, uid: str) -> str:
         """Return the network's name for the cluster with these records and this identity. Empty if they do not tell."""
-        names = {known: name for name, known in cluster_identities.recorded_uids([self.founding]).items()}
+        names = {home.uid: name for name, home in cluster_identities.read_homes(self.founding).items()}
         return self.last_inventory.get("cluster") or names.get(uid, "")
 
 
@@ -172,12 +174,6 @@ def recall_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, finger
     return recorded
 
 
-def recall_uids(stored: Mapping[str, StoredHistory]) -> dict[str, str]:
-    """Return the recorded identity of each cluster."""
-    histories = sorted(stored.values(), key=lambda history: not history.is_restored)
-    return cluster_identities.recorded_uids(data for each in histories for data in (each.founding, each.inventory))
-
-
 def select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Mapping[str, str]]:
     """Return the records that deployments wrote or, if there are none, those of the latest backup.
 
@@ -235,7 +231,8 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
     """Return the data of an inventory and of a founding record. Either may be missing."""
     applied, founding = KubeObject(applied), KubeObject(founding)
     backups = read_backup_time(applied), read_backup_time(founding)
-    return StoredHistory(applied.data, founding.data, *backups, applied.annotations.get(OWED))
+    successor = cluster_identities.read_successor({**applied.annotations, **founding.annotations})
+    return StoredHistory(applied.data, founding.data, *backups, applied.annotations.get(OWED), successor)
 
 
 @functools.lru_cache(maxsize=16)

@@ -7,7 +7,7 @@ say which network was there, and with which keys. So do the fingerprints on a na
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from bevel_tui.network.load import parse_stored
@@ -16,6 +16,7 @@ from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
+from bevel_tui.plan.running.placement import Site
 from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
 from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -44,10 +45,15 @@ class NodesInFormerCluster(Question[FormerNodes]):
 
 @dataclass(frozen=True, slots=True)
 class RestoreProposal:
-    """The objects to create, and the gate's permit for them."""
+    """The objects to create, and the gate's permit for them.
+
+    `outdated` are the records that a former member still has, as they are to be stored. They then count as restored, so that
+    the next deployment can move the cluster back.
+    """
 
     missing: tuple[Object, ...]
     permit: Permit
+    outdated: tuple[Object, ...] = ()
 
 
 def decide_restore(backup: Backup, allowed: Collection[str], running: Running) -> RestoreProposal:
@@ -55,10 +61,31 @@ def decide_restore(backup: Backup, allowed: Collection[str], running: Running) -
     missing = list_missing_objects(backup, running)
     restore = _describe_restore(backup, running)
     effects = [restore]
-    if missing:
+    outdated = _list_outdated_records(backup, running)
+    if missing or outdated:
         effects += _compare_records(backup, running, restore)
         effects += _find_running_twins(backup, running, restore)
-    return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed))
+    return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed), tuple(outdated))
+
+
+def _list_outdated_records(backup: Backup, running: Running) -> list[Object]:
+    """Return the cluster's records if it has been replaced, with the backup's data if the backup is from a later home."""
+    site = running.placement.standings[backup.cluster].site
+    own = site.homes.get(backup.cluster)
+    saved = _read_saved_homes(backup).get(backup.cluster)
+    if not site.is_deployed or own is None or saved is None:
+        return []
+    is_from_rival = saved.uid != own.uid and saved.moves >= own.moves  # 0.6.0 and earlier did not count moves
+    if not is_from_rival and site.history.successor is None:
+        return []
+    newer_data = {obj.ref: obj.data for obj in map(KubeObject, backup.objects) if saved.moves > own.moves}
+    refs = (stored_records.inventory_ref(backup.network), stored_records.founding_ref(backup.network))
+    records = [running.view(backup.cluster, ref) for ref in refs]
+    return [{**record.json, "data": dict(newer_data.get(record.ref, record.data))} for record in records if record.data]
+
+
+def _read_saved_homes(backup: Backup) -> Mapping[str, cluster_identities.Home]:
+    return Site(backup.network, backup.context, "", _read_saved_records(backup)).homes
 
 
 def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
@@ -159,8 +186,8 @@ def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
             yield "the backup has other keys or another genesis"
     elif history.inventory and not history.inventory_backup:
         # Earlier versions recorded no fingerprints. A backup that shares no cluster with the network is of another one.
-        saved = set(cluster_identities.recorded_uids([_read_saved_records(backup).inventory]).values())
-        present = set(cluster_identities.recorded_uids([history.inventory]).values())
+        saved = {home.uid for home in _read_saved_homes(backup).values()}
+        present = {home.uid for home in cluster_identities.read_homes(history.inventory).values()}
         if saved and present and saved.isdisjoint(present):
             yield "the backup is of a network in other clusters"
 

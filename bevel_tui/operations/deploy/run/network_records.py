@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
@@ -31,14 +30,13 @@ def make_founding_document(proposal: Proposal, record: FoundingRecord) -> Mutabl
     """Return the ConfigMap of a founding record. None for a plan of the caller, which has no such record."""
     if record.state is None:
         return None
-    return recorded_state.document(record.state, proposal.running.network, record.fingerprints, _list_uids(proposal))
+    return recorded_state.document(record.state, proposal.running.network, record.fingerprints, _list_homes(proposal))
 
 
-def _list_uids(proposal: Proposal) -> dict[str, str]:
-    """Return the identity of each cluster. Those of other operators stay as they are recorded."""
-    used_names = {cluster.name for cluster in proposal.network.clusters}
-    recorded = recorded_state.recall_uids(proposal.running.records)
-    return {name: uid for name, uid in recorded.items() if name in used_names} | dict(proposal.running.identities)
+def _list_homes(proposal: Proposal) -> dict[str, cluster_identities.Home]:
+    """Return the identity of each cluster that the preset lists or the run is connected to."""
+    used_names = {cluster.name for cluster in proposal.network.clusters} | proposal.running.clusters.keys()
+    return {name: home for name, home in proposal.running.placement.predict_homes().items() if name in used_names}
 
 
 def find_outdated_records(
@@ -80,8 +78,7 @@ def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None =
     document = inventory.document(
         proposal.running.network, dump_record(proposal.network), proposal.plan.id, cluster, owed=pending_mark
     )
-    if uids := _list_uids(proposal):
-        document["data"][cluster_identities.KEY] = json.dumps(uids, sort_keys=True)
+    document["data"] |= cluster_identities.format_homes(_list_homes(proposal))
     return document
 
 

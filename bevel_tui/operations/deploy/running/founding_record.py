@@ -99,14 +99,15 @@ async def settle_before_removal(run: Run) -> None:
     await volumes.mark_after_changes(run, (*run.proposal.former_steps, *run.plan.steps), is_stopping=True)
     if past is None or past.stage != "settled":
         return
-    keys, uids = stored_records.recall_fingerprints(records), stored_records.recall_uids(records)
+    keys = stored_records.recall_fingerprints(records)
+    homes = run.proposal.running.placement.homes
     if past.is_recovered:
         await _store_recovered(run, past, keys)
         return
     for name in run.leases:
         stored = records.get(name)
         if stored is not None and stored.inventory and stored.founding and not stored.founding_backup:
-            await write_records(run.clusters[name], [recorded_state.document(past, run.plan.network_name, keys, uids)])
+            await write_records(run.clusters[name], [recorded_state.document(past, run.plan.network_name, keys, homes)])
 
 
 async def _store_recovered(run: Run, past: Past, keys: Mapping[str, fingerprints.Fingerprint]) -> None:

@@ -1,0 +1,67 @@
+"""The cluster that a deployment replaces: finds it by its UID, and marks it as retired.
+
+A command that reaches only the old cluster has no other way to learn of the move, for example in a network with a single
+cluster, or with ``--as``.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from bevel_tui.clusters.observe import apply_rule
+from bevel_tui.clusters.operation import connect_cluster, evaluate_in
+from bevel_tui.clusters.state.find_networks import find_all_sites
+from bevel_tui.plan.decide.placement_rules import FindPredecessor, Predecessor, find_predecessors, list_running_nodes
+from bevel_tui.plan.running.cluster_identities import MOVED_TO, Home, format_successor
+from bevel_tui.plan.running.placement import Site
+from bevel_tui.plan.running.stored_records import founding_ref, inventory_ref
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import Notice
+from bevel_tui.records.text.shell import quoted
+
+if TYPE_CHECKING:
+    from bevel_tui.operations.deploy.run.run_lifecycle import Run
+
+
+async def read_predecessor(kubeconfig: str | None, question: FindPredecessor) -> Predecessor | None:
+    """Answer the question from all contexts of the kubeconfig. Raises BevelError if the cluster stops responding."""
+    for file in dict.fromkeys((kubeconfig, question.kubeconfig or kubeconfig)):
+        sites = await find_all_sites(question.network, file)
+        if site := next((site for site in sites if site.identity == question.uid), None):
+            site = replace(site, kubeconfig=site.kubeconfig or file)
+            async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
+                rule = partial(list_running_nodes, cluster=site.cluster, namespaces=question.namespaces)
+                return Predecessor(site, await evaluate_in(access, rule))
+    return None
+
+
+async def retire_predecessors(run: Run) -> None:
+    """Annotate the records in each reachable cluster that the deployment replaces. A failure is only a warning."""
+    readers = {FindPredecessor: partial(read_predecessor, run.options.kubeconfig)}
+    predecessors = await apply_rule(find_predecessors, run.proposal, run.clusters, readers)
+    homes = run.proposal.running.placement.predict_homes()
+    for name, predecessor in predecessors.items():
+        site, context = predecessor.site, quoted(predecessor.site.context)
+        if homes[name].uid == site.identity:  # the UID of the new cluster cannot be read
+            continue
+        try:
+            await _mark_retired(site, homes[name])
+        except BevelError as error:
+            run.warn(
+                f"The old cluster in context {context} could not be marked as retired. {error.message}", cluster=name
+            )
+            continue
+        kubeconfig = f" --kubeconfig {quoted(site.kubeconfig)}" if site.kubeconfig else ""
+        text = (
+            f"The old cluster in context {context} is now marked as retired. Once the move has succeeded, empty it: "
+            f"bevel-tui cleanup {site.network} --context {context}{kubeconfig}"
+        )
+        run.emit(Notice(cluster=name, text=text, code="cluster-retired"))
+
+
+async def _mark_retired(site: Site, successor: Home) -> None:
+    ref = founding_ref(site.network) if site.history.founding else inventory_ref(site.network)
+    async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
+        await access.client.patch(ref, {"metadata": {"annotations": {MOVED_TO: format_successor(successor)}}})

@@ -1,0 +1,353 @@
+"""Which clusters a network lives in, by UID. Every command resolves a preset, a name or a watch through this module.
+
+A restore copies a network's records into another cluster, and a move leaves them behind in the old one, so records can
+disagree. They are never merged. A cluster is a member only if the other clusters that it lists agree, and it is retired only
+if one of those, or a mark in the cluster itself, names a newer home. A restore drill can therefore never retire production.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from enum import Enum, auto
+from functools import cached_property
+
+from bevel_tui.plan.running import fingerprints
+from bevel_tui.plan.running.cluster_identities import Home, read_homes
+from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory, parse_inventory
+from bevel_tui.records.errors import BevelError
+
+
+class Standing(Enum):
+    """What a cluster is to the network whose records it holds."""
+
+    MEMBER = auto()
+    #: it has no records of the network
+    EMPTY = auto()
+    #: its records come from another cluster, and no deployment has adopted it
+    COPY = auto()
+    #: a deployment has adopted it, but neither the other clusters nor the one that it replaces say so
+    UNCONFIRMED = auto()
+    #: the other clusters name another home, and nothing shows which record is newer
+    DISPUTED = auto()
+    #: it has been replaced
+    RETIRED = auto()
+    #: the network has continued without it (``--forget-cluster``)
+    DROPPED = auto()
+    #: its records belong to another network of the same name
+    NAMESAKE = auto()
+
+
+#: the standings that a deployment accepts, unless the cluster is a namesake
+_CANDIDATES = (Standing.MEMBER, Standing.COPY, Standing.UNCONFIRMED)
+#: ``--context CLUSTER=CONTEXT`` can put these in the place of a member
+_ASSIGNABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DISPUTED)
+
+
+@dataclass(frozen=True, eq=False)
+class Site:
+    """A network's records in one cluster, and the context that leads there. `uid` is empty if the user may not read it."""
+
+    network: str
+    context: str
+    uid: str
+    history: StoredHistory
+    kubeconfig: str | None = None
+    #: the API server's URL, which tells clusters apart if nothing else does
+    server: str = ""
+
+    @cached_property
+    def cluster(self) -> str:
+        """The network's name for this cluster. Empty if the records don't tell."""
+        return self.history.name_cluster(self.uid)
+
+    @property
+    def is_deployed(self) -> bool:
+        """Whether a deployment has written one of the records, rather than a restore."""
+        return bool(self._deployed_records)
+
+    @property
+    def _deployed_records(self) -> list[Mapping[str, str]]:
+        history = self.history
+        records = ((history.inventory, history.inventory_backup), (history.founding, history.founding_backup))
+        return [data for data, backup in records if data and not backup]
+
+    @cached_property
+    def homes(self) -> Mapping[str, Home]:
+        """Where the network lives according to these records."""
+        records = self._deployed_records or (self.history.inventory, self.history.founding)
+        return next(filter(None, map(read_homes, records)), {})
+
+    @property
+    def identity(self) -> str:
+        """The UID or, if that cannot be read, the one that a deployment has recorded here, or else the server."""
+        own = self.homes.get(self.cluster)
+        return self.uid or (own.uid if own and self.is_deployed else self.server)
+
+    @cached_property
+    def stored_contexts(self) -> Mapping[str, str]:
+        """The context of each cluster in the stored preset. Empty if there is none, or if it is unreadable."""
+        with contextlib.suppress(KeyError, BevelError):
+            stored = parse_inventory(self.network, self.history.last_inventory[NETWORK_KEY])
+            return {cluster.name: cluster.context for cluster in stored.clusters}
+        return {}
+
+    def lists(self, other: Site) -> bool:
+        """Whether these records name the other cluster as one of the network's."""
+        home = self.homes.get(other.cluster)
+        return home is not None and home.uid == other.identity
+
+    def has_ledger_of(self, other: Site) -> bool:
+        """Whether both have recorded the same keys for an organization."""
+        theirs = fingerprints.read_recorded(other.history.founding)
+        ours = fingerprints.read_recorded(self.history.founding)
+        return any(keys and keys == theirs.get(name) for name, keys in ours.items())
+
+
+@dataclass(frozen=True, slots=True)
+class SiteStanding:
+    """A site's standing. If it is no member, `rival` is the home that the records of `witness` name instead."""
+
+    site: Site
+    standing: Standing
+    rival: Home | None = None
+    witness: Site | None = None
+
+
+def find_standing(site: Site, sites: Iterable[Site]) -> SiteStanding:
+    """Return a site's standing among all the sites that were read. It is never `NAMESAKE`, which depends on a preset."""
+    if not (site.history.inventory or site.history.founding):
+        return SiteStanding(site, Standing.EMPTY)
+    others = [other for other in sites if other.is_deployed and other.identity != site.identity]
+    peers = [other for other in others if other.cluster != site.cluster and site.lists(other)]
+    claims = [(peer.homes[site.cluster], peer) for peer in peers if site.cluster in peer.homes]
+    own = site.homes.get(site.cluster)
+    if not site.is_deployed:
+        return _find_restored_standing(site, claims)
+    if site.history.successor is not None:
+        return SiteStanding(site, Standing.RETIRED, site.history.successor, site)
+    if own is None:
+        return SiteStanding(site, Standing.MEMBER)
+    if own.uid != site.identity:  # another program has cloned the cluster
+        return SiteStanding(site, Standing.COPY, own, site)
+    if not claims:
+        return _find_unwitnessed_standing(site, own, peers, others)
+    rival, witness = max(claims, key=lambda claim: (claim[0].moves, claim[0].uid != own.uid))
+    if rival.uid == own.uid:
+        return SiteStanding(site, Standing.MEMBER)
+    if rival.moves >= own.moves:
+        return SiteStanding(site, Standing.RETIRED if rival.moves > own.moves else Standing.DISPUTED, rival, witness)
+    if any(other.identity == rival.uid and other.history.successor == own for other in others):
+        return SiteStanding(site, Standing.MEMBER)
+    return SiteStanding(site, Standing.UNCONFIRMED, rival, witness)
+
+
+def _find_restored_standing(site: Site, claims: Sequence[tuple[Home, Site]]) -> SiteStanding:
+    """A backup that was restored into the cluster's current home has repaired a member. Anywhere else, it is a copy."""
+    own_claims = [(home, site) for home in (site.history.successor, site.homes.get(site.cluster)) if home]
+    rival, witness = max((*claims, *own_claims), key=lambda claim: claim[0].moves, default=(None, site))
+    if rival is not None and site.uid:
+        is_home = rival.uid == site.uid
+    else:
+        is_home = site.stored_contexts.get(site.cluster, site.context) == site.context
+    return SiteStanding(site, Standing.MEMBER) if is_home else SiteStanding(site, Standing.COPY, rival, witness)
+
+
+def _find_unwitnessed_standing(site: Site, own: Home, peers: Sequence[Site], others: Sequence[Site]) -> SiteStanding:
+    """No other cluster names a home for this one, as in a network with a single cluster or with separate operators."""
+    for peer in peers:
+        if peer.stored_contexts and site.cluster not in peer.stored_contexts:
+            return SiteStanding(site, Standing.DROPPED, witness=peer)
+    for other in others:
+        rival = other.homes.get(site.cluster)
+        is_rival = other.cluster == site.cluster and other.history.successor is None and site.has_ledger_of(other)
+        if is_rival and rival is not None and rival.moves < own.moves:
+            return SiteStanding(site, Standing.UNCONFIRMED, rival, other)
+    return SiteStanding(site, Standing.MEMBER)
+
+
+def _are_namesakes(first: Site, second: Site) -> bool:
+    """Whether one of two sites has recorded another cluster in the other's place, and neither knows the other."""
+    opinions = []
+    for site, other in ((first, second), (second, first)):
+        own = other.homes.get(other.cluster)
+        identities = {other.uid, own.uid if own else ""} - {""}
+        if other.cluster in site.homes and identities:
+            opinions.append(site.homes[other.cluster].uid in identities)
+    return bool(opinions) and not any(opinions)
+
+
+# ---------------------------------------------------------------- the clusters of a preset
+
+
+@dataclass(frozen=True)
+class Placement:
+    """The standing of each cluster that a command has connected to, by its name in the preset."""
+
+    standings: Mapping[str, SiteStanding]
+
+    def select(self, *standings: Standing) -> list[str]:
+        """Return the clusters that have one of these standings."""
+        return [name for name, each in self.standings.items() if each.standing in standings]
+
+    @cached_property
+    def ignored(self) -> Sequence[str]:
+        """The clusters whose records don't count: those of namesakes, and outdated ones if a member has better ones."""
+        outdated = (Standing.RETIRED, Standing.DISPUTED, Standing.DROPPED) if self.select(Standing.MEMBER) else ()
+        return self.select(Standing.NAMESAKE, *outdated)
+
+    @cached_property
+    def homes(self) -> Mapping[str, Home]:
+        """The newest recorded home of each cluster. Its UID is empty if records of the same age disagree."""
+        claims: dict[str, dict[tuple[int, bool, str], set[str]]] = {}
+        for site in (each.site for name, each in self.standings.items() if name not in self.ignored):
+            successor = {site.cluster: site.history.successor} if site.history.successor else {}
+            backup_time = "" if site.is_deployed else site.history.inventory_backup or site.history.founding_backup
+            for name, home in {**site.homes, **successor}.items():
+                age = (home.moves, site.is_deployed, backup_time)
+                claims.setdefault(name, {}).setdefault(age, set()).add(home.uid)
+        homes = {}
+        for name, by_age in claims.items():
+            newest = max(by_age)
+            homes[name] = Home(min(by_age[newest]) if len(by_age[newest]) == 1 else "", newest[0])
+        return homes
+
+    @property
+    def uids(self) -> dict[str, str]:
+        """The recorded UID of each cluster that has an undisputed one."""
+        return {name: home.uid for name, home in self.homes.items() if home.uid}
+
+    def predict_homes(self) -> dict[str, Home]:
+        """Return the homes after a deployment to the connected clusters. Those of other operators stay as recorded."""
+        homes = dict(self.homes)
+        for name, each in self.standings.items():
+            former = homes.get(name)
+            if each.site.uid and (former is None or former.uid != each.site.uid):
+                homes[name] = Home(each.site.uid, 0 if former is None else former.moves + 1)
+        return homes
+
+
+def resolve_placement(sites: Mapping[str, Site]) -> Placement:
+    """Return the placement that the clusters of a preset record. Of two networks with one name, the first one counts."""
+    standings = {name: find_standing(site, sites.values()) for name, site in sites.items()}
+    candidates = [name for name, each in standings.items() if each.standing in _CANDIDATES and each.site.is_deployed]
+    trusted: list[Site] = []
+    for name in sorted(candidates, key=lambda name: not sites[name].homes):  # early versions recorded no identities
+        if any(_are_namesakes(sites[name], other) for other in trusted):
+            standings[name] = SiteStanding(sites[name], Standing.NAMESAKE)
+        else:
+            trusted.append(sites[name])
+            standings[name] = _compare_with_backups(standings[name], sites.values())
+    return Placement(standings)
+
+
+def _compare_with_backups(standing: SiteStanding, sites: Iterable[Site]) -> SiteStanding:
+    """A backup that was restored into another cluster of the preset may know of a later move."""
+    site = standing.site
+    own = site.homes.get(site.cluster)
+    for other in sites:
+        rival = other.homes.get(site.cluster)
+        if not other.is_deployed and own and rival and rival.moves > own.moves and rival.uid != site.identity:
+            return SiteStanding(site, Standing.RETIRED, rival, other)
+    return standing
+
+
+# ---------------------------------------------------------------- the clusters of a name
+
+
+@dataclass(frozen=True, slots=True)
+class SiteGroup:
+    """The clusters of one network, and `outsiders`: copies and former members that the records link to it."""
+
+    sites: tuple[Site, ...]
+    outsiders: tuple[SiteStanding, ...] = ()
+
+
+def select_sites(sites: Sequence[Site]) -> list[SiteGroup]:
+    """Return the networks of one name for a command that names no context.
+
+    The outsiders are those that may be the real home of their cluster, so that the user has to choose.
+    """
+    groups = []
+    for group in group_sites(sites):
+        taken = {site.cluster for site in group.sites}
+        rivals = [each for each in group.outsiders if each.standing is Standing.UNCONFIRMED]
+        rivals += [e for e in group.outsiders if e.standing is Standing.DISPUTED and e.site.cluster not in taken]
+        groups.append(SiteGroup(group.sites, tuple(rivals)))
+    return groups
+
+
+def select_named_sites(named: Sequence[Site], others: Sequence[Site], assigned: Collection[str]) -> list[SiteGroup]:
+    """Return the networks in the `named` sites, each with those `others` that are its members and that its records list.
+
+    The outsiders are the named ones. A context that the user has `assigned` to a cluster takes that place as in a preset,
+    and the rules of the command then decide whether it may.
+    """
+    groups = []
+    for group in group_sites((*named, *others)):
+        outsiders = [each for each in group.outsiders if each.site in named]
+        replacements = [each for each in outsiders if each.site.context in assigned and each.standing in _ASSIGNABLE]
+        chosen = [*(each.site for each in replacements), *(site for site in group.sites if site in named)]
+        taken = {site.cluster for site in chosen}
+        listed = [site for site in group.sites if site.cluster not in taken and any(one.lists(site) for one in chosen)]
+        refused = [each for each in outsiders if each not in replacements]
+        if not _has_all_homes((*chosen, *listed)):  # the stored contexts of a copy may still lead to the live network
+            standings = [find_standing(site, (*named, *others)) for site in chosen if site.context not in assigned]
+            refused += [each for each in standings if each.standing is not Standing.MEMBER]
+        if chosen or refused:
+            groups.append(SiteGroup((*chosen, *listed) or group.sites, tuple(refused)))
+    return groups
+
+
+def is_self_contained(sites: Sequence[Site]) -> bool:
+    """Whether the sites are all the clusters that they list and have never moved, so that no other context matters."""
+    return _has_all_homes(sites) and all(map(_is_original, sites))
+
+
+def _is_original(site: Site) -> bool:
+    has_moved = any(home.moves for home in site.homes.values())
+    return site.is_deployed and not has_moved and find_standing(site, ()).standing is Standing.MEMBER
+
+
+def _has_all_homes(sites: Sequence[Site]) -> bool:
+    return {name for site in sites for name in site.homes} <= {site.cluster for site in sites}
+
+
+def group_sites(sites: Sequence[Site]) -> list[SiteGroup]:
+    """Split the sites with one network name into networks, because one preset can serve staging and production.
+
+    A copy or former member counts as a network of its own only if none of its network's members is among the sites.
+    """
+    standings = [find_standing(site, sites) for site in sites]
+    members = [each.site for each in standings if each.standing is Standing.MEMBER]
+    outsiders = [each for each in standings if each.site not in members and _is_linked(each, members)]
+    groups: list[list[Site]] = []
+    for site in sites:
+        if any(each.site is site for each in outsiders):
+            continue
+        group = next((group for group in groups if _fits_group(site, group)), None)
+        if group is None:
+            groups.append([site])
+        else:
+            group.append(site)
+    return [SiteGroup(tuple(group), tuple(each for each in outsiders if _is_linked(each, group))) for group in groups]
+
+
+def _is_linked(outsider: SiteStanding, members: Iterable[Site]) -> bool:
+    site, rival_uid = outsider.site, outsider.rival.uid if outsider.rival else None
+    return any(site.lists(member) or member.identity == rival_uid or site.has_ledger_of(member) for member in members)
+
+
+def _fits_group(site: Site, group: Sequence[Site]) -> bool:
+    if site.identity and any(site.identity == other.identity for other in group):
+        return True  # another context of the same cluster
+    return not any(_is_separate(site, other) for other in group)
+
+
+def _is_separate(site: Site, other: Site) -> bool:
+    if site.cluster and site.cluster == other.cluster and site.identity and other.identity:
+        return True
+    # operators of one network record only their own clusters, so only a name that both have recorded tells
+    shared = site.homes.keys() & other.homes.keys()
+    return bool(shared) and all(site.homes[name].uid != other.homes[name].uid for name in shared)
