@@ -49,7 +49,7 @@ def test_every_refusal_begins_with_a_way_without_loss(row: GateRule) -> None:
     words = dict.fromkeys(
         ["former", "network", "context", "source", "command", "lack", "nodes", "spare", "secret", "release", "effect"],
         "{x}",
-    ) | dict.fromkeys(["contexts", "others", "outcome"], "{x}")
+    ) | dict.fromkeys(["contexts", "others", "outcome", "problem", "remedy"], "{x}")
     verdict = Refusal(Effect(action=row.action, subject="{s}", name="beta", words=words), row)
     first, refusal = verdict.list_ways_out()[0], make_error([verdict])
     assert first.cost is Cost.NOTHING and "--allow-destructive" not in first.text
