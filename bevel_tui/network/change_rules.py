@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.gateway_moves import is_gateway_move, list_gateway_effects
 from bevel_tui.network.membership import list_membership_effects
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
@@ -75,7 +75,7 @@ def list_effects(past: PermanentFacts, wanted: Network) -> tuple[Effect, ...]:
         *fixed,
         *_find_moves(past, wanted),
         *(rules.list_effects(past, wanted) if rules else ()),
-        *list_access_effects(past, wanted),
+        *list_rpc_effects(past, wanted),
         *list_gateway_effects(past, wanted),
     )
     if any(effect.kind in {"found", "never"} for effect in effects):  # this ledger ends, or nothing changes

@@ -6,7 +6,7 @@ The facts are those of the clusters. A version that was asked for, but never ope
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal
 
 from bevel_tui.platforms.common.versions.data_versions import ImageChange, compare_images
@@ -15,13 +15,14 @@ from bevel_tui.records.effects import Effect, make_effect
 #: the value for ``--allow-destructive`` that lets an older version open newer data
 VERSION = "version"
 
-#: ``resume``: it is installed again, with the volumes that it has left
-NodeAction = Literal["add", "resume", "restart", "remove"]
+#: ``resume``: it starts again, with the volumes that it has left. ``keep``: its release changes, but its pods stay
+NodeAction = Literal["add", "resume", "restart", "may-restart", "remove", "keep"]
 
 _VERBS: dict[NodeAction, tuple[str, str]] = {
     "add": ("is added", "are added"),
     "resume": ("starts again with its data", "start again with their data"),
     "restart": ("restarts", "restart"),
+    "may-restart": ("may restart, depending on an earlier step", "may restart, depending on an earlier step"),
     "remove": ("is removed with its data", "are removed with their data"),
 }
 _ROLE_NAMES = {"ca": "CA", "member": "member node", "chaincode": "chaincode server", "ipfs": "IPFS node"}
@@ -31,7 +32,7 @@ _ROLE_NAMES = {"ca": "CA", "member": "member node", "chaincode": "chaincode serv
 class NodeChange:
     """A node that a deployment changes. The images are pairs (name of a container, image).
 
-    `opened` have started with its volumes. Of `possible`, this is unknown.
+    `opened` have started with its volumes. Of `possible`, this is unknown. `workloads` are for `Effect.objects`.
     """
 
     step: str
@@ -42,6 +43,7 @@ class NodeChange:
     planned: frozenset[tuple[str, str]] = frozenset()
     opened: frozenset[tuple[str, str]] = frozenset()
     possible: frozenset[tuple[str, str]] = frozenset()
+    workloads: tuple[str, ...] = ()
 
 
 def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]] = ()) -> Iterator[Effect]:
@@ -50,10 +52,16 @@ def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[st
     Each of `lanes` has the step ids of nodes that take turns. A node that is in no lane waits for no other node.
     """
     groups: dict[tuple[NodeAction, str], list[NodeChange]] = {}
-    for node in sorted(nodes, key=lambda node: list(_VERBS).index(node.action)):
+    changed = (node for node in nodes if node.action != "keep")
+    for node in sorted(changed, key=lambda node: list(_VERBS).index(node.action)):
         groups.setdefault((node.action, node.role), []).append(node)
     for (action, role), group in groups.items():
-        yield make_effect(f"nodes-{action}", role, f"{_name_nodes(group)} {_describe_action(action, group, lanes)}")
+        sentence = f"{_name_nodes(group)} {_describe_action(action, group, lanes)}"
+        yield replace(
+            make_effect(f"nodes-{action.removeprefix('may-')}", role, sentence),
+            objects=tuple(workload for node in group for workload in node.workloads),
+            is_loss=action == "remove" and _has_data(group),
+        )
     nodes_by_change: dict[tuple[ImageChange, bool], list[NodeChange]] = {}
     for node in nodes:
         for key in dict.fromkeys(_list_image_changes(node)):
@@ -67,8 +75,11 @@ def _describe_action(action: NodeAction, nodes: Sequence[NodeChange], lanes: Seq
         return _describe_restarts(nodes, lanes)
     singular, plural = _VERBS[action]
     verb = singular if len(nodes) == 1 else plural
-    has_data = any(node.opened or node.possible for node in nodes)
-    return verb.partition(" with ")[0] if action == "remove" and not has_data else verb
+    return verb.partition(" with ")[0] if action == "remove" and not _has_data(nodes) else verb
+
+
+def _has_data(nodes: Iterable[NodeChange]) -> bool:
+    return any(node.opened or node.possible for node in nodes)
 
 
 def _describe_restarts(nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]]) -> str:

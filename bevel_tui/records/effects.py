@@ -11,6 +11,8 @@ from dataclasses import KW_ONLY, dataclass, field, replace
 from enum import Flag, auto
 from typing import Literal
 
+from bevel_tui.records.steps import ObjectRef
+
 #: The gate refuses these without consent. ``found``: the whole ledger is created again; ``move``: the organization's
 #: releases are removed and installed again; ``risk``: nothing is removed, but something stops working or is withdrawn;
 #: ``never``: no consent helps
@@ -103,6 +105,10 @@ class Effect:
     subject: str = ""
     _: KW_ONLY
     action: Action = "set-field"
+    #: the Kubernetes objects that it is about, as `locate_in_cluster` names them
+    objects: tuple[str, ...] = ()
+    #: it deletes keys or data that no deployment can create again
+    is_loss: bool = False
     #: the ids of the steps that cause it
     steps: tuple[str, ...] = ()
     cluster: str = ""
@@ -152,6 +158,11 @@ class ShownEffects:
 def make_effect(code: str, subject: str, sentence: str, kind: Kind = "note", consent: str = "") -> Effect:
     """Return an effect that one sentence describes, such as "insurer joins channel trade"."""
     return Effect("", "", "", kind, consent, sentence, code, subject)
+
+
+def locate_in_cluster(cluster: str, ref: ObjectRef) -> str:
+    """Return ``CLUSTER/NAMESPACE/KIND/NAME``. The namespace of a cluster-scoped object is empty."""
+    return "/".join((cluster, ref.namespace or "", ref.kind, ref.name))
 
 
 def format_value(value: object) -> str:

@@ -262,7 +262,8 @@ class LogLine(Event):
 class Notice(Event):
     """An informational message, for example that a placeholder chart is in use. `code` is set for messages that programs act on.
 
-    `is_effect`: it announces what the run will do to the ledger, as `plan --diff` does.
+    `is_effect`: it announces what the run will do to the ledger, as `plan --diff` does. `objects` are the Kubernetes
+    objects that the effect is about, each as `CLUSTER/NAMESPACE/KIND/NAME`.
     """
 
     type: Literal["notice"] = "notice"
@@ -272,6 +273,7 @@ class Notice(Event):
     text: str
     code: str | None = None
     is_effect: bool = False
+    objects: tuple[str, ...] = ()
 
 
 #: `Notice.code`: a removal has kept the volumes, keys and genesis

@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Preview
     from bevel_tui.records.effects import Effect
 
-#: signs of effects: impossible, needs consent, warning, others
+#: signs of effects: impossible, deletes data or needs consent, warning, others
 _SIGNS = ("✗", "-", "!", "•")
 
 
@@ -31,6 +31,11 @@ def list_effect_lines(preview: Preview) -> list[str]:
     return [f"{sign} {sentence}" for sign, sentence in list_signed_effects(preview)]
 
 
+def format_effect(effect: Effect) -> str:
+    """Return one effect with its sign."""
+    return f"{_choose_sign(effect)} {effect}"
+
+
 def list_needed_names(preview: Preview) -> tuple[str, ...]:
     """The names that the user must type, because the run destroys their data."""
     return tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs))
@@ -39,6 +44,6 @@ def list_needed_names(preview: Preview) -> tuple[str, ...]:
 def _choose_sign(effect: Effect) -> str:
     if effect.kind == "never":
         return "✗"
-    if effect.is_guarded:
+    if effect.is_guarded or effect.is_loss:
         return "-"
     return "!" if effect.kind == "warning" else "•"

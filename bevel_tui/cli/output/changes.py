@@ -27,6 +27,7 @@ def to_json(network: str, preview: Preview) -> str:
             "subject": each.subject or each.path,
             "consent": each.name,
             "text": str(each),
+            "objects": each.objects,
         }
         for each in preview.effects
     ]

@@ -59,7 +59,8 @@ def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
     """Send a notice for each effect."""
     for effect in effects:
         level: Literal["info", "warning"] = "info" if effect.kind == "note" else "warning"
-        run.emit(Notice(level=level, text=str(effect), code=effect.code or None, is_effect=True))
+        code = effect.code or None
+        run.emit(Notice(level=level, text=str(effect), code=code, is_effect=True, objects=effect.objects))
 
 
 def announce_effects(run: Run, proposal: Proposal) -> None:

@@ -12,8 +12,9 @@ from collections.abc import AsyncIterator, Collection, Iterable, Iterator, Mappi
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from bevel_tui.clusters.observe import evaluate, observe
+from bevel_tui.clusters.observe import apply_rule, evaluate, observe
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.shared_connections import share_connections
 from bevel_tui.network.model import Network
@@ -30,6 +31,7 @@ from bevel_tui.plan.decide.consent import describe_shown
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harmless
+from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.obstacle import Obstacle
@@ -39,7 +41,7 @@ from bevel_tui.plan.decide.steps.secret_variables import STAMP_VARIABLE
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.plan.running.release_records import unpacked
-from bevel_tui.platforms.common.step_ids import gateway_ready_id
+from bevel_tui.plan.running.step_questions import UnpackedRecord
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, USER_STAYS, Effect, Fact, ShownEffects, make_effect
 from bevel_tui.records.errors import BevelError
@@ -48,8 +50,6 @@ from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, Release
 
 #: maximum number of values that are shown; others are only counted
 LIMIT = 20
-#: values of Emissary that its chart also lists in the pod specification [emissary-ingress/templates/deployment.yaml]
-_POD_PORTS = "service.ports"
 _EMPTY: tuple[object, ...] = (None, {}, [], ())
 
 
@@ -251,17 +251,18 @@ async def preview_deployment(
 
 async def preview_removal(network: Network, options: RunOptions) -> Preview:
     """Return what `destroy` would do. A purge that lacks a consent is in the result. Raises BevelError for other refusals."""
-    async with propose(network, options, "destroy") as (proposal, _):
+    async with propose(network, options, "destroy") as (proposal, clusters):
         if proposal.conflict is not None:
             raise proposal.conflict
         loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.is_about_state)
+        compared = await apply_rule(add_removal_effects, proposal, clusters, {UnpackedRecord: unpack_record})
         removals = [Change(step.id, "remove", "the network is removed", "remove") for step in proposal.removed]
         refused = [
             replace(_describe_refusal(each), needs=each.effect.name, is_effect=True)
             for each in proposal.refusals
             if each.row.outcome == "refuse"
         ]
-        return Preview(proposal.effects, (*refused, *removals), shown=describe_shown(proposal))
+        return Preview(compared.effects, (*refused, *removals), shown=describe_shown(compared))
 
 
 async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:
@@ -318,8 +319,6 @@ async def _describe_change(proposal: Proposal, tools: StepTools, step: Step, dec
     if decision.action in {"create", "install"}:
         return Change(step.id, decision.action, cause, "add")
     differences = await release_differences(proposal, tools, step, decision) if isinstance(step, ReleaseStep) else ()
-    if step.id == gateway_ready_id(step.cluster) and any(_POD_PORTS in value.path for value in differences):
-        cause += "; the changed ports replace the gateway's pods, which closes open connections (WebSockets, p2p)"
     return Change(step.id, decision.action, cause, "change", differences)
 
 

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import asyncio
+import contextlib
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import cast
 
+from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
 from bevel_tui.clusters.helm import bevel_release
+from bevel_tui.clusters.helm.driver import Verb
 from bevel_tui.clusters.helm.generated_charts import PLACEHOLDER_ANNOTATION
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.clusters.interfaces import ChartProvider
@@ -15,10 +19,12 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import unpack_record
-from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.operations.deploy.dns.addresses import find_address
+from bevel_tui.operations.deploy.run.step_tools import StepTools, describe_operation
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
 from bevel_tui.plan.decide.steps.step_actions import PlannedCharts
-from bevel_tui.plan.running.release_records import unpacked
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.running.release_records import objects, unpacked
 from bevel_tui.plan.running.running import Running, apply_to_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import (
@@ -29,16 +35,18 @@ from bevel_tui.plan.running.step_questions import (
     LastLogLines,
     PatchedDigest,
     PinnedChart,
+    RenderedUpgrade,
     SecretValues,
     UncorrectedChart,
     UnpackedRecord,
     ZoneChange,
 )
 from bevel_tui.reachability.dns.updates import UpdateError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import ClusterFact, ReleaseStep
 from bevel_tui.tasks import gather_all
 
 #: the number of log lines that are searched for lost blocks
@@ -85,9 +93,47 @@ async def digest_patched_chart(charts: ChartProvider, step: ReleaseStep) -> str:
     return (await charts.digest_patched(step)).removeprefix("sha256:")[:LENGTH]
 
 
+async def render_step(
+    tools: StepTools, step: ReleaseStep, verb: Verb, files: Mapping[str, bytes], plan: Plan | None = None
+) -> str | None:
+    """Return the manifests of a release, or None if one of its values is not known yet.
+
+    The addresses of gateways are only looked up with a `plan`. Raises BevelError and ApiError.
+    """
+    access = tools.clusters[step.cluster]
+
+    async def address_of(fact: ClusterFact) -> str:
+        name = fact.cluster or step.cluster
+        if plan is None or name not in tools.clusters:
+            raise BevelError(Code.STEP_FAILED, f"{fact.what} is not known yet")
+        return await find_address(fact, name, tools.clusters[name].client, plan)
+
+    try:
+        values = await fill_object_values(
+            await fill_cluster_values(step.values, access.client, address_of), access.client
+        )
+    except BevelError as error:
+        if error.code is not Code.STEP_FAILED:
+            raise
+        return None
+    folder = tools.folder / "rehearsal" / step.id.replace("/", "_")
+    folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+    chart = await tools.charts.prepare(replace(step, values=values), folder, files)
+    operation = replace(describe_operation(verb, step, access), chart=chart, values=tools.secrets.fill(values))
+    return await tools.driver.render(operation)
+
+
 def list_step_readers(tools: StepTools) -> Readers:
     """Return the readers that need the tools of a deployment."""
     charts = tools.charts
+    helm_slots = asyncio.Semaphore(tools.options.helm_processes)
+
+    async def render_upgrade(question: RenderedUpgrade) -> tuple[Object, ...] | None:
+        async with helm_slots:
+            text = await render_step(tools, question.step, "upgrade", dict(question.files), question.plan)
+        with contextlib.suppress(ValueError):  # Helm reports invalid YAML when it applies the release
+            return None if text is None else objects(text)
+        return None
 
     async def read_secrets(question: GivenSecrets) -> SecretValues:
         return tools.secrets
@@ -132,6 +178,7 @@ def list_step_readers(tools: StepTools) -> Readers:
         ChartFiles: lambda question: cast("ReleaseCharts", charts).tree(
             replace(question.step, patches=question.patches)
         ),
+        RenderedUpgrade: render_upgrade,
         ImportedSource: read_source,
         ZoneChange: read_zone,
     }

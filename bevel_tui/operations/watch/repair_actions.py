@@ -12,7 +12,8 @@ from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.relations.node_losses import judge_restart
 from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.operations.watch.release_and_vault_details import list_revisions
-from bevel_tui.plan.decide.steps.manual_changes import describe_overwritten, restarts_pods
+from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
+from bevel_tui.plan.decide.steps.manual_changes import describe_lost, restarts_pods
 from bevel_tui.plan.running.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
@@ -225,10 +226,12 @@ def _describe_deployment(snapshot: Snapshot, network: str) -> str:
 def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> str:
     """Helm applies the whole release, so the changes of all its objects are lost."""
     own = [one for one in cluster_snapshot.changed if (one.namespace, one.release) == (release.namespace, release.name)]
-    effects = [each for one in own for each in describe_overwritten(cluster_snapshot.cluster, one, with_additions=True)]
+    effects = [each for one in own for each in describe_lost(cluster_snapshot.cluster, one)]
     sentences = [make_sentence(str(effect)) for effect in effects]
-    if any(restarts_pods(one, with_additions=True) for one in own):
+    if any(map(restarts_pods, own)):
         sentences.append("Its pods restart.")
+    if any(one.kind in ACCESS_KINDS for one in own):
+        sentences.append("Access may widen.")
     return "".join(f" {sentence}" for sentence in sentences)
 
 

@@ -8,8 +8,11 @@ from __future__ import annotations
 
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import stored_records
-from bevel_tui.records.effects import ShownEffects
+from bevel_tui.records.effects import Effect, ShownEffects
 from bevel_tui.records.errors import BevelError, Code
+
+#: effects that their code and objects describe completely. The sentence may change when an earlier step has run
+_PER_OBJECT_CODES = frozenset({"nodes-restart", "pods-restart", "gateway-changes", "data-deleted", "secret-replaced"})
 
 
 def read_stored_preset(proposal: Proposal) -> str:
@@ -30,7 +33,7 @@ def require_consent(proposal: Proposal) -> None:
     news = []
     if shown.stored_preset not in (None, read_stored_preset(proposal)):
         news.append("another run has stored another preset")
-    news += [str(effect) for effect in proposal.effects if effect not in shown.effects]
+    news += [str(effect) for effect in proposal.effects if not _was_shown(effect, shown)]
     if news:
         raise BevelError(
             Code.CONFIRMATION,
@@ -38,3 +41,12 @@ def require_consent(proposal: Proposal) -> None:
             details=tuple(news),
             remedy="Start it again, and confirm what it would do now.",
         )
+
+
+def _was_shown(effect: Effect, shown: ShownEffects) -> bool:
+    """Whether the user has seen the effect, or the same effect on more objects."""
+    if effect in shown.effects:
+        return True
+    alike = [other for other in shown.effects if (other.code, other.is_loss) == (effect.code, effect.is_loss)]
+    shown_objects = {name for other in alike for name in other.objects}
+    return effect.code in _PER_OBJECT_CODES and bool(effect.objects) and shown_objects.issuperset(effect.objects)

@@ -12,13 +12,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.network.access_effects import list_access_effects
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import Past
 from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.recorded_domains import use_recorded_domains
+from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
 from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, list_moved
@@ -150,9 +150,7 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
     # the plan of a new network only changes if other networks use its ports, or if its platform plans from the past
     is_changed = any(taken_ports.values()) or new_record.ledger is not None
     plan = command.planner(proposal.network, new_record) if is_changed else proposal.plan
-    return replace(
-        proposal, plan=plan, new_record=new_record, effects=tuple(list_access_effects(None, proposal.network))
-    )
+    return replace(proposal, plan=plan, new_record=new_record, effects=tuple(list_rpc_effects(None, proposal.network)))
 
 
 def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
@@ -222,7 +220,7 @@ def _list_replaced(proposal: Proposal) -> list[Effect]:
 def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
     effects = list_effects(past, proposal.network)
     if not proposal.running.has_records and not any(effect.code.startswith("rpc-") for effect in effects):
-        effects += tuple(list_access_effects(None, proposal.network))  # nothing tells who had access before
+        effects += tuple(list_rpc_effects(None, proposal.network))  # nothing tells who had access before
     if GENESIS in proposal.command.allowed:  # earlier versions could only change a rule of the ledger in this way
         effects = tuple(
             replace(each, kind="found", reason=_ALLOWED_LEDGER)

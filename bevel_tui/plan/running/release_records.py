@@ -119,6 +119,12 @@ def unpacked(secret: Object) -> dict[str, Any]:
         raise unreadable_record(secret, error) from None
 
 
+def list_chart_files(release: JsonView) -> dict[str, bytes]:
+    """Return the templates and files in Helm's record by their paths. It has no subcharts."""
+    entries = release.parts("chart", "templates") + release.parts("chart", "files")
+    return {entry["name"]: base64.b64decode(entry.text("data")) for entry in entries}
+
+
 def unreadable_record(secret: Object, error: Exception) -> ValueError:
     """Return the error for a Secret that is not a release record."""
     name = KubeObject(secret).name or "(no name)"

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol, TypeVar
 
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Question
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object
@@ -76,6 +77,20 @@ class ChartFiles(Question[Mapping[str, bytes]]):
     step_id: str
     patches: tuple[str, ...]
     step: ReleaseStep = field(compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class RenderedUpgrade(Question[tuple[Object, ...] | None]):
+    """The objects that an upgrade with these chart files would apply. None if a value is only known during the run.
+
+    `plan` tells where the addresses of gateways are.
+    """
+
+    is_large = True
+    step_id: str
+    files: tuple[tuple[str, bytes], ...] = field(repr=False)
+    step: ReleaseStep = field(compare=False, repr=False)
+    plan: Plan = field(compare=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from bevel_tui.records.kubernetes.comparison import FieldChange
 from bevel_tui.records.masking.redaction import MASK, SECRET_NAME, mask_text
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ChangedObject
+from bevel_tui.records.steps import ObjectRef
 
 WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
 #: the only field of an object that is gone, and of one that belongs to no release
@@ -64,7 +65,7 @@ def describe_fields(change: ChangedObject) -> str:
     return "".join(describe_field(change, field) for field in change.fields[:1]) + more
 
 
-def name_object(change: ChangedObject) -> str:
+def name_object(change: ChangedObject | ObjectRef) -> str:
     """``Service ingress/gateway``."""
     return f"{change.kind} {change.namespace}/{change.name}" if change.namespace else f"{change.kind} {change.name}"
 

@@ -29,7 +29,7 @@ _NOTES = ("kubectl.kubernetes.io/", "kubernetes.io/change-cause")
 #: maps to which several managers add their own keys
 _SHARED_MAPS = ("annotations", "labels", "data")
 #: the defaults that the API server adds inside values which one manager has as a whole
-_DEFAULTS = frozenset(
+SERVER_DEFAULTS = frozenset(
     {"apiGroup", "apiVersion", "divisor", "group", "kind", "matches", "protocol", "status", "volumeMode", "weight"}
 )
 #: the fields that identify an item of a list, the most specific first
@@ -108,7 +108,7 @@ def compare_object(deployed: Object, live: Object) -> list[FieldChange]:
     claims = tuple(_read_claims(live))
     if not claims:
         return []
-    changes = _compare_values(_select_fields(KubeObject(deployed)), _select_fields(KubeObject(live)), _Place(claims))
+    changes = _compare_values(select_fields(KubeObject(deployed)), select_fields(KubeObject(live)), _Place(claims))
     if not any(claim.is_helm for claim in claims):  # it was created again, so its creator also manages the defaults
         changes = (change for change in changes if change.old is not None)
     manual = [change for change in changes if not _is_automatic(change, str(deployed.get("kind")))]
@@ -124,7 +124,7 @@ def list_editors(live: Object) -> list[Object]:
 
 def omit_deployed_fields(fields: Object, deployed: Object) -> Object:
     """Return a manager's ``fieldsV1`` without the fields that a manifest sets."""
-    return _omit_fields(fields, _select_fields(KubeObject(deployed)))
+    return _omit_fields(fields, select_fields(KubeObject(deployed)))
 
 
 def _omit_fields(fields: Object, deployed: object) -> Object:
@@ -177,7 +177,7 @@ def _read_claims(live: Object) -> Iterator[_Claim]:
             yield _Claim(entry["manager"], entry.text("time"), fields, entry["manager"] in helm)
 
 
-def _select_fields(obj: KubeObject) -> dict[str, object]:
+def select_fields(obj: KubeObject) -> dict[str, object]:
     """Return what a manifest can set, as the API server stores it."""
     fields = {key: value for key, value in obj.items() if key not in ("apiVersion", "kind", "status", "stringData")}
     fields["metadata"] = {key: obj.meta.get(key) for key in ("labels", "annotations")}
@@ -248,7 +248,7 @@ def _compare_items(deployed: list[Object], live: list[Object], place: _Place) ->
             undo = (*place.item_test, {"op": "replace", "path": place.pointer, "value": deployed})
             yield replace(place.describe(deployed, live), undo=undo)
         return
-    key = _choose_item_key([*deployed, *live])
+    key = choose_item_key([*deployed, *live])
     deployed_items, live_items = _index_items(deployed, key), _index_items(live, key)
     for identity, (position, item) in (deployed_items | live_items).items():
         deployed_item = deployed_items[identity][1] if identity in deployed_items else None
@@ -257,7 +257,8 @@ def _compare_items(deployed: list[Object], live: list[Object], place: _Place) ->
             yield from _compare_values(deployed_item, live_item, place.enter_item(position, item, key))
 
 
-def _choose_item_key(items: Sequence[Object]) -> str | None:
+def choose_item_key(items: Sequence[Object]) -> str | None:
+    """Return the field that identifies these items of a list. None if only their position does."""
     return next((key for key in _ITEM_KEYS if all(key in item for item in items)), None)
 
 
@@ -278,7 +279,7 @@ def _list_additions(live: Any, place: _Place) -> Iterator[FieldChange]:
         yield from _compare_maps({}, live, place)
     elif _has_items(live) and any(claim.fields for claim in people):
         yield from _compare_items([], live, place)
-    elif not (people[0].is_inherited and place.path[-1] in _DEFAULTS):
+    elif not (people[0].is_inherited and place.path[-1] in SERVER_DEFAULTS):
         undo = (*place.item_test, {"op": "remove", "path": place.pointer})
         yield replace(place.describe(None, live), undo=undo)
 

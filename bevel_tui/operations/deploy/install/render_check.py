@@ -9,15 +9,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
-from dataclasses import replace
-from typing import NoReturn
 
-from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
-from bevel_tui.operations.deploy.run.step_tools import StepTools, describe_operation
+from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.operations.deploy.step_readers import render_step
 from bevel_tui.plan.decide.decision import may_change, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.steps import ClusterFact, ReleaseStep
+from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_all
 
 
@@ -38,23 +35,7 @@ async def render_releases(tools: StepTools, steps: Iterable[ReleaseStep]) -> dic
     bound = asyncio.Semaphore(tools.options.helm_processes)
 
     async def render(step: ReleaseStep) -> tuple[str, str | None]:
-        access = tools.clusters[step.cluster]
-        try:
-            known_values = await fill_cluster_values(step.values, access.client, _not_yet)
-            values = tools.secrets.fill(await fill_object_values(known_values, access.client))
-        except BevelError as error:
-            if error.code is not Code.STEP_FAILED:
-                raise
-            return step.id, None
         async with bound:
-            folder = tools.folder / "rehearsal" / step.id.replace("/", "_")
-            folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-            chart = await tools.charts.prepare(step, folder, {})
-            operation = replace(describe_operation("install", step, access), chart=chart, values=values)
-            return step.id, await tools.driver.render(operation)
+            return step.id, await render_step(tools, step, "install", {})
 
     return dict(await gather_all(render(step) for step in steps))
-
-
-async def _not_yet(fact: ClusterFact) -> NoReturn:
-    raise BevelError(Code.STEP_FAILED, f"{fact.what} is not known yet")

@@ -13,7 +13,6 @@ A release with another digest than planned can still have to stay as it is, whic
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Mapping
 from dataclasses import dataclass
 from functools import partial
@@ -24,7 +23,7 @@ from bevel_tui.plan.decide.lost_keys import has_unfinished_jobs
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.plan.object_values import put_object_values
-from bevel_tui.plan.running.release_records import unpacked
+from bevel_tui.plan.running.release_records import list_chart_files, unpacked
 from bevel_tui.plan.running.running import Running
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import (
@@ -137,7 +136,7 @@ class _DeployedRelease:
         for form in (EarlierForm(step.values, step.patches), *step.earlier):
             if _has_values(release.value("config"), running.answer(GivenSecrets()).fill(form.values)):
                 planned = running.answer(ChartFiles(step.id, tuple(form.patches), step))
-                if _select_templates(planned, pin) == _select_templates(_list_chart_files(release), pin):
+                if _select_templates(planned, pin) == _select_templates(list_chart_files(release), pin):
                     return form
         return None
 
@@ -164,17 +163,11 @@ class _DeployedRelease:
             release = JsonView(RunningCluster(self.running, self.step.cluster).unpack(self.step, self.record, unpacked))
         except ValueError:
             return None
-        return release if self.followed.items() <= _list_chart_files(release).items() else None
+        return release if self.followed.items() <= list_chart_files(release).items() else None
 
 
 def _select_templates(files: Mapping[str, bytes], pin: PinnedChart) -> dict[str, bytes]:
     return {path: files[path] for path in files.keys() - pin.changed_templates if path.startswith("templates/")}
-
-
-def _list_chart_files(release: JsonView) -> dict[str, bytes]:
-    """Return the templates and files in Helm's record by their paths. It has no subcharts."""
-    entries = release.parts("chart", "templates") + release.parts("chart", "files")
-    return {entry["name"]: base64.b64decode(entry.text("data")) for entry in entries}
 
 
 def _has_values(installed: object, planned: object) -> bool:

@@ -19,9 +19,8 @@ from bevel_tui.plan.running.running import Forbidden, apply_to_each, collect_eac
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
 from bevel_tui.records.kubernetes.changed_objects import (
-    ADDED,
     CREATED,
     DELETED,
     describe_field,
@@ -29,7 +28,7 @@ from bevel_tui.records.kubernetes.changed_objects import (
     name_object,
     record_changes,
 )
-from bevel_tui.records.kubernetes.comparison import compare_object, list_editors
+from bevel_tui.records.kubernetes.comparison import FieldChange, compare_object, list_editors
 from bevel_tui.records.kubernetes.kinds import known_resource
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
@@ -50,12 +49,16 @@ def list_changes(observed: RunningCluster, namespace: str, record: Record) -> tu
 
     What the user may not read is not compared. Raises NoAnswer.
     """
+    changes = apply_to_each(partial(_compare_with_live, observed, namespace, record), read_manifest(observed, record))
+    return tuple(change for change in changes if change is not None)
+
+
+def read_manifest(observed: RunningCluster, record: Record) -> tuple[Object, ...]:
+    """Return the compared objects of a release's newest revision. Empty if its record is damaged."""
     try:
-        manifest = observed.unpack_object(record.stored, _read_compared_objects) if record.stored else ()
+        return observed.unpack_object(record.stored, _read_compared_objects) if record.stored else ()
     except ValueError:
         return ()
-    changes = apply_to_each(partial(_compare_with_live, observed, namespace, record), manifest)
-    return tuple(change for change in changes if change is not None)
 
 
 def list_namespace_changes(observed: RunningCluster, namespace: str) -> tuple[ChangedObject, ...]:
@@ -115,10 +118,16 @@ def _compare_with_live(
     blank = ChangedObject(ref.kind, ref.namespace or "", ref.name, record.release, record.revision, ())
     if live is None:
         return replace(blank, fields=(DELETED,))
-    # the API server drops fields that it does not know, and charts that we have not patched contain some
-    is_patched = record.digest not in (None, KEPT)
-    changes = [change for change in compare_object(deployed, live) if change.manager or is_patched]
+    changes = list_manual_fields(record, deployed, live)
     return record_changes(blank, changes) if changes else None
+
+
+def list_manual_fields(record: Record, deployed: Object, live: Object) -> list[FieldChange]:
+    """Return how people have changed an object of a revision. The values are not masked."""
+    # A missing field is not always a removal: a failed revision may not have set it, and the API server drops the unknown
+    # fields of charts that we have not patched.
+    is_complete = record.status == "deployed" and record.digest not in (None, KEPT)
+    return [change for change in compare_object(deployed, live) if change.manager or is_complete]
 
 
 def locate_object(deployed: Object, namespace: str) -> ObjectRef:
@@ -141,7 +150,7 @@ def changed_workload(
     if not records or not any(list_editors(live) or live.replicas == 0 for live in workloads):
         return ""
     for change in list_changes(observed, str(step.namespace), records[-1]):
-        if is_stopped(change):
+        if _is_stopped(change):
             return f"{change.kind} {change.name} is scaled to 0"
         programs = list(filter(_PROGRAM.fullmatch, change.fields))
         if programs and change.kind in KINDS and not adopted:
@@ -149,33 +158,27 @@ def changed_workload(
     return ""
 
 
-def is_stopped(change: ChangedObject) -> bool:
+def _is_stopped(change: ChangedObject) -> bool:
     """Whether somebody scaled a workload to 0."""
     return change.kind in KINDS and change.values.get("replicas", ("", ""))[1] == "0"
 
 
-def list_overwritten_fields(change: ChangedObject, *, with_additions: bool = False) -> list[str]:
-    """Return the fields that Helm sets again. Only a `put-back` also removes what people added."""
-    return [field for field in change.fields if field != DELETED and (with_additions or not field.endswith(ADDED))]
+def restarts_pods(change: ChangedObject) -> bool:
+    """Whether undoing the change replaces running pods."""
+    return not _is_stopped(change) and any(is_in_pod_template(change, field) for field in change.fields)
 
 
-def restarts_pods(change: ChangedObject, *, with_additions: bool = False) -> bool:
-    """Whether overwriting the change replaces running pods."""
-    fields = list_overwritten_fields(change, with_additions=with_additions)
-    return not is_stopped(change) and any(is_in_pod_template(change, field) for field in fields)
-
-
-def describe_overwritten(cluster: str, change: ChangedObject, *, with_additions: bool = False) -> list[Effect]:
-    """Return an effect for each manual value that is lost when Helm applies the release."""
-    subject = "/".join((cluster, change.namespace, change.kind, change.name))
+def describe_lost(cluster: str, change: ChangedObject, *, is_certain: bool = True) -> list[Effect]:
+    """Return an effect for each manual value that is lost when the change is undone."""
+    place = locate_in_cluster(cluster, ObjectRef("", change.kind, change.name, change.namespace))
+    sentence = f"a manual change of {name_object(change)} in {cluster} {'is' if is_certain else 'may be'} lost"
     return [
-        make_effect(
-            "value-overwritten",
-            subject,
-            f"a manual change of {name_object(change)} in {cluster} is overwritten ({describe_field(change, field)})",
-            "warning",
+        replace(
+            make_effect("value-overwritten", place, f"{sentence} ({describe_field(change, field)})", "warning"),
+            objects=(place,),
         )
-        for field in list_overwritten_fields(change, with_additions=with_additions)
+        for field in change.fields
+        if field != DELETED
     ]
 
 

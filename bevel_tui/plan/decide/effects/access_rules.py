@@ -1,0 +1,203 @@
+"""How a changed Service, route or NetworkPolicy changes who can connect.
+
+Clouds and gateways give their own meaning to annotations and to the fields of routes. So every difference counts as wider
+access unless it is known to restrict it, or to have nothing to do with it.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from bevel_tui.records.effects import Announced
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
+from bevel_tui.records.objects import JsonView, KubeObject, KubeService, Object
+from bevel_tui.records.text.address_ranges import is_within
+
+_ROUTE_KINDS = frozenset({*ROUTE_KINDS, "Host", "Listener"})
+ACCESS_KINDS = frozenset({"Service", "NetworkPolicy", *_ROUTE_KINDS})
+_EXPOSED_TYPES = ("LoadBalancer", "NodePort")
+_UNRELATED_ANNOTATION = re.compile(
+    r"(meta\.helm\.sh|helm\.sh|kubectl\.kubernetes\.io|external-dns\.alpha\.kubernetes\.io|prometheus\.io)/|.*timeout"
+)
+#: matches ``name=value`` of an annotation that restricts access when it is added
+_RESTRICTING_ANNOTATION = re.compile(r".*(-internal=true|=internal|(source-ranges?|allowlist)=.+)", re.IGNORECASE)
+#: fields of routes that only restrict them when they are added
+_RESTRICTING_FIELDS = frozenset({"sectionName", "tls", "host", "hostname", "hostnames"})
+
+
+@dataclass(frozen=True, slots=True)
+class AccessChange:
+    """`sentence` has the placeholders ``{objects}`` and ``{cluster}``."""
+
+    code: str
+    kind: Announced
+    sentence: str
+
+
+def _warn(reason: str) -> AccessChange:
+    return AccessChange("access-widens", "warning", f"access may widen through {{objects}} in {{cluster}}: {reason}")
+
+
+def compare_access(kind: str, before: Object | None, after: Object | None) -> Iterator[AccessChange]:
+    """Yield the changes of access through one object. None means that the object is absent."""
+    if kind == "NetworkPolicy":
+        yield from _compare_policies(before, after)
+    elif kind not in ACCESS_KINDS or after is None:
+        return
+    elif before is None:
+        if kind != "Service" or _is_exposed(KubeService(after)):
+            yield AccessChange("access-widens", "note", "clients can also connect through {objects} in {cluster}")
+    elif kind == "Service":
+        yield from _compare_services(KubeService(before), KubeService(after))
+    else:
+        yield from _compare_annotations(KubeObject(before), KubeObject(after))
+        if not _is_restriction(before.get("spec"), after.get("spec")):
+            yield _warn("the routing rules change")
+
+
+def _is_exposed(service: KubeService) -> bool:
+    return service.type in _EXPOSED_TYPES or service.spec.flag("externalIPs")
+
+
+def _compare_services(before: KubeService, after: KubeService) -> Iterator[AccessChange]:
+    if opened := _list_ports(after, before):
+        sentence = f"clients can also connect to {_name_ports(opened)} of {{objects}} in {{cluster}}"
+        yield AccessChange("access-widens", "note", sentence)
+    old_type = before.type or "ClusterIP"
+    new_type = after.type or "ClusterIP"
+    if not _is_exposed(after):
+        if _is_exposed(before):
+            yield AccessChange("gateways-narrow", "note", "only pods in {cluster} can connect to {objects}")
+        return
+    if old_type != new_type:
+        yield _warn(f"the type changes from {old_type} to {new_type}")
+    if closed := _list_ports(before, after):
+        sentence = f"clients can no longer connect to {_name_ports(closed)} of {{objects}} in {{cluster}}"
+        yield AccessChange("gateways-narrow", "note", sentence)
+    for field in ("externalIPs", "loadBalancerClass", "loadBalancerIP"):
+        if before.spec.get(field) != after.spec.get(field):
+            yield _warn(f"{field} changes")
+    yield from _compare_annotations(before, after)
+    yield from _compare_source_ranges(before, after)
+
+
+def _list_ports(service: KubeService, other: KubeService) -> list[str]:
+    """The ports of a Service that the other one lacks. A node port counts if it replaces one, or is the only way in."""
+    other_ports = {(port.number("port"), port.text("protocol") or "TCP"): port for port in other.ports}
+    names = []
+    for port in service.ports:
+        same = other_ports.get((port.number("port"), port.text("protocol") or "TCP"))
+        is_node_port = service.type == "NodePort" and port.flag("nodePort")
+        if same is None or (is_node_port and same.get("nodePort") != port["nodePort"]):
+            names.append(f"{port['port']} (node port {port['nodePort']})" if is_node_port else str(port.get("port")))
+    return list(dict.fromkeys(names))
+
+
+def _name_ports(ports: list[str]) -> str:
+    return f"port{'s' if len(ports) > 1 else ''} {', '.join(ports)}"
+
+
+def _compare_source_ranges(before: KubeService, after: KubeService) -> Iterator[AccessChange]:
+    old = _list_source_ranges(before)
+    new = _list_source_ranges(after)
+    if not is_within(new, old):
+        sentence = (
+            f"the gateway of cluster {{cluster}} accepts connections from more addresses: {', '.join(new) or 'all'}"
+        )
+        yield AccessChange("gateways-open", "warning", sentence)
+    elif not is_within(old, new):
+        yield AccessChange(
+            "gateways-narrow", "note", f"the gateway of cluster {{cluster}} accepts only {', '.join(new)}"
+        )
+
+
+def _list_source_ranges(service: KubeService) -> tuple[str, ...]:
+    """Only a load balancer enforces them."""
+    return service.spec.texts("loadBalancerSourceRanges") if service.type == "LoadBalancer" else ()
+
+
+def _compare_annotations(before: KubeObject, after: KubeObject) -> Iterator[AccessChange]:
+    """Values are never shown, because annotations can hold credentials."""
+    for name in sorted({**before.annotations, **after.annotations}):
+        old = before.annotations.get(name)
+        new = after.annotations.get(name)
+        if old == new or _UNRELATED_ANNOTATION.match(name):
+            continue
+        if old is not None:
+            yield _warn(f"annotation {name} {'is removed' if new is None else 'changes'}")
+        elif not _RESTRICTING_ANNOTATION.fullmatch(f"{name}={new}"):
+            yield _warn(f"annotation {name} is added")
+
+
+def _is_restriction(before: object, after: object) -> bool:
+    """Whether a part of a route only loses entries. An empty list would match everything."""
+    if isinstance(before, dict) and isinstance(after, dict):
+        keys = before.keys() | (after.keys() - _RESTRICTING_FIELDS)
+        return all(_is_restriction(before.get(key), after.get(key)) for key in keys if "timeout" not in key)
+    if isinstance(before, list) and isinstance(after, list) and after:
+        return all(any(_is_restriction(old, new) for old in before) for new in after)
+    return before == after
+
+
+def _compare_policies(before: Object | None, after: Object | None) -> Iterator[AccessChange]:
+    if before is None:
+        return
+    if after is None:
+        yield _warn("the policy is deleted")
+        return
+    old = KubeObject(before).spec
+    new = KubeObject(after).spec
+    if old.part("podSelector") != new.part("podSelector") or set(old.texts("policyTypes")) - set(
+        new.texts("policyTypes")
+    ):
+        yield _warn("the policy applies to other pods or directions")
+    for direction, peers in (("ingress", "from"), ("egress", "to")):
+        if not all(_is_allowed_by(rule, old.parts(direction), peers) for rule in new.parts(direction)):
+            yield _warn(f"the policy allows more {direction} traffic")
+
+
+def _is_allowed_by(rule: JsonView, old_rules: tuple[JsonView, ...], peers: str) -> bool:
+    """Whether the old rules allow each peer of a rule on each of its ports. An absent list stands for all."""
+    return all(
+        any(_has_peer(old.parts(peers), peer) and _has_port(old.parts("ports"), port) for old in old_rules)
+        for peer in rule.parts(peers) or [None]
+        for port in rule.parts("ports") or [None]
+    )
+
+
+def _has_port(ports: tuple[JsonView, ...], port: JsonView | None) -> bool:
+    return not ports or (
+        port is not None and any({"protocol": "TCP", **port} == {"protocol": "TCP", **old} for old in ports)
+    )
+
+
+def _has_peer(peers: tuple[JsonView, ...], peer: JsonView | None) -> bool:
+    return not peers or (peer is not None and any(_is_part_of(peer, old) for old in peers))
+
+
+def _is_part_of(peer: JsonView, old: JsonView) -> bool:
+    if peer == old:
+        return True
+    if peer.keys() != old.keys() or "ipBlock" in peer:
+        return False
+    return all(_selects_less(peer.part(selector), old.part(selector)) for selector in peer)
+
+
+def _selects_less(selector: JsonView, old: JsonView) -> bool:
+    """Whether a label selector has all conditions of the old one, or stricter ones."""
+
+    def is_implied(condition: JsonView) -> bool:
+        return any(
+            new == condition
+            or (
+                (new.text("key"), new.text("operator"), condition.text("operator"))
+                == (condition.text("key"), "In", "In")
+                and set(new.texts("values")) <= set(condition.texts("values"))
+            )
+            for new in selector.parts("matchExpressions")
+        )
+
+    has_labels = old.mapping("matchLabels").items() <= selector.mapping("matchLabels").items()
+    return has_labels and all(map(is_implied, old.parts("matchExpressions")))

@@ -1,0 +1,247 @@
+"""The objects that a deployment creates or changes: by Helm upgrades and repairs, by new releases, and by our own steps.
+
+Only installed releases that change are rendered, so a deployment without changes reads nothing for this.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from operator import call
+
+from bevel_tui.plan.chart_manifests import find_behaviour, manifests
+from bevel_tui.plan.decide.decision import Decision, may_change, pair_releases, will_change
+from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
+from bevel_tui.plan.decide.effects.object_change import ObjectChange, replaces_pods
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.steps.manual_changes import (
+    find_object,
+    is_compared,
+    list_manual_fields,
+    locate_object,
+    read_manifest,
+)
+from bevel_tui.plan.decide.steps.secret_variables import add_stamp, has_old_secrets
+from bevel_tui.plan.removal_order import cluster_of, step_object
+from bevel_tui.plan.running.node_roles import list_consensus_sets
+from bevel_tui.plan.running.release_records import list_chart_files, unpacked
+from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each, collect_each
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.running.step_questions import GivenSecrets, RenderedUpgrade
+from bevel_tui.plan.step_queries import find_gateway, find_producer, list_rendered, select_releases
+from bevel_tui.platforms.common.volumes import get_size
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.kubernetes.prediction import predict_object
+from bevel_tui.records.objects import JsonView, Object, Workload
+from bevel_tui.records.steps import HandoffStep, ObjectRef, PasswordsStep, ReleaseStep, SecretStep, Step
+from bevel_tui.records.text.quantities import number
+
+#: Charts render these only if the cluster serves them, which Helm doesn't know when it renders offline
+_OPTIONAL_API = "monitoring.coreos.com/"
+#: stands for the stamp of a Secret that the run has yet to write
+_NEW_STAMP = "new"
+
+
+def list_applied_changes(proposal: Proposal) -> list[ObjectChange]:
+    """Return what the decided steps do to objects. Raises NoAnswer."""
+    rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
+    rules = []
+    new_releases = []
+    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
+        if may_change(decision) and decision.records and step.id not in rebuilt_ids:
+            rules.append(partial(_list_upgrade_changes, proposal, step, decision))
+        elif decision.changes:
+            new_releases.append(step)
+    for other in proposal.plan.steps:
+        if will_change(other, proposal.decisions) and (ref := step_object(other)) and ref.kind == "Secret":
+            rules.append(partial(_list_secret_changes, proposal, other, ref))
+    rules.append(partial(_list_leader_resets, proposal))
+    return [*collect_each(call, rules), *_list_new_access(proposal, new_releases)]
+
+
+def _list_upgrade_changes(proposal: Proposal, step: ReleaseStep, decision: Decision) -> list[ObjectChange]:
+    files = {**_read_installed_files(proposal.running, step, decision), **(decision.files or {})}
+    changes = _compare_with_rendered(proposal, step, decision, files) if decision.changes else []
+    pending = _list_pending_files(proposal, step)
+    if any(map(replaces_pods, changes)) or (decision.changes and not pending):
+        return changes
+    # The new content of a file is not known yet. Any other content shows which objects depend on it.
+    altered = {path: files.get(path, b"") + b"\n" for path in pending}
+    possible = _compare_with_rendered(proposal, step, decision, files | altered)
+    certain = {change.ref: change for change in changes}
+    return [
+        certain[change.ref]
+        if change.ref in certain and not replaces_pods(change)
+        else replace(change, is_certain=False)
+        for change in possible
+    ]
+
+
+def _read_installed_files(running: Running, step: ReleaseStep, decision: Decision) -> dict[str, bytes]:
+    """The handed-off files of the installed release. Frozen ones, such as a genesis, stay as they are."""
+    stored = decision.records[-1].stored
+    if not step.files or stored is None:
+        return {}
+    try:
+        files = list_chart_files(JsonView(RunningCluster(running, step.cluster).unpack_object(stored, unpacked)))
+    except ValueError:
+        return {}
+    return {path: files[path] for path in step.files if path in files}
+
+
+def _list_pending_files(proposal: Proposal, step: ReleaseStep) -> list[str]:
+    """The followed files of a release whose sources are missing, or change earlier in the run."""
+    steps = proposal.plan.steps
+    is_missing = proposal.decisions[step.id].files is None
+    return [
+        handoff.target_file
+        for handoff in steps
+        if isinstance(handoff, HandoffStep) and handoff.target_step == step.id and handoff.policy == "follow"
+        if handoff.target_file is not None
+        if is_missing or will_change(find_producer(steps, handoff.source, handoff.cluster), proposal.decisions)
+    ]
+
+
+def _compare_with_rendered(
+    proposal: Proposal, step: ReleaseStep, decision: Decision, files: Mapping[str, bytes]
+) -> list[ObjectChange]:
+    installed = read_manifest(RunningCluster(proposal.running, step.cluster), decision.records[-1])
+    rendered = _render_upgrade(proposal, step, decision, files)
+    wanted = installed if rendered is None else [obj for obj in rendered if is_compared(obj)]
+    # a chart chooses some API versions by the cluster, so the installed one wins
+    refs = {
+        (ref.kind, ref.name): ref for ref in (locate_object(obj, str(step.namespace)) for obj in (*wanted, *installed))
+    }
+
+    def compare(ref: ObjectRef) -> ObjectChange:
+        return _compare_object(
+            proposal.running, step, decision, ref, find_object(ref, installed), find_object(ref, wanted)
+        )
+
+    changes = apply_to_each(compare, (ref for ref in refs.values() if not ref.api_version.startswith(_OPTIONAL_API)))
+    if rendered is None:
+        return [replace(change, gap="unrendered", deletes_pods=True, is_certain=False) for change in changes]
+    return changes
+
+
+def _render_upgrade(
+    proposal: Proposal, step: ReleaseStep, decision: Decision, files: Mapping[str, bytes]
+) -> Sequence[Object] | None:
+    applied = decision.form or decision.uncorrected or step
+    if step.env_secret is not None and decision.form is None:
+        newest = decision.records[-1]
+        stamp = _NEW_STAMP if has_old_secrets(proposal, step, newest) else str(newest.env_stamp)
+        applied = replace(applied, values=add_stamp(applied.values, step.env_secret.name, stamp))
+    try:
+        return proposal.running.answer(RenderedUpgrade(step.id, tuple(sorted(files.items())), applied, proposal.plan))
+    except BevelError:  # the admission trial reports a broken chart, with its secrets masked
+        return None
+
+
+def _compare_object(
+    running: Running,
+    step: ReleaseStep,
+    decision: Decision,
+    ref: ObjectRef,
+    installed: Object | None,
+    wanted: Object | None,
+) -> ObjectChange:
+    change = read_release_object(running, step, ref, installed)
+    live = change.before
+    if wanted is None:
+        return change if is_uninstalled(installed) else replace(change, after=live)
+    if live is None:
+        return replace(change, after=wanted)
+    is_reinstalled = decision.repair is not None and decision.repair.uninstall
+    # Kubernetes can't change the size in a claim template, so an expansion creates the StatefulSet again
+    is_recreated = is_reinstalled or _list_claim_sizes(live) != _list_claim_sizes(wanted)
+    is_deployed = decision.records[-1].status == "deployed"  # otherwise only some objects have the installed form
+    return replace(
+        change,
+        after=predict_object(live if is_recreated else installed, wanted, live),
+        has_same_template=is_deployed and Workload(installed).template == Workload(wanted).template,
+        deletes_pods=is_reinstalled,
+    )
+
+
+def read_release_object(running: Running, step: ReleaseStep, ref: ObjectRef, installed: Object | None) -> ObjectChange:
+    """Return the deletion of a release's object, with its live form and its manual changes. Raises NoAnswer."""
+    change = ObjectChange(step_id=step.id, cluster=step.cluster, ref=ref, installed=installed)
+    try:
+        live = running.find(step.cluster, ref)
+    except Forbidden:
+        return replace(change, before=installed, gap="forbidden")
+    manual = list_manual_fields(running.revisions(step)[-1], installed, live) if installed and live else ()
+    return replace(change, before=live, manual=manual, is_data=ref.kind == "PersistentVolumeClaim")
+
+
+def is_uninstalled(installed: Object | None) -> bool:
+    """Whether Helm deletes an object that leaves its release."""
+    return Workload(installed).annotations.get("helm.sh/resource-policy") != "keep"
+
+
+def _list_claim_sizes(obj: Object) -> list[float | None]:
+    return [number(get_size(template.json)) for template in Workload(obj).claim_templates]
+
+
+def _list_new_access(proposal: Proposal, steps: Sequence[ReleaseStep]) -> Iterator[ObjectChange]:
+    """Compare the Services, routes and policies of releases that aren't installed with those of the last deployment.
+
+    So a stop, or a move to another gateway, doesn't hide that the preset has lost a restriction.
+    """
+    if proposal.former_state is None or not steps:
+        return
+    former = _plan_access_objects(select_releases(proposal.former_steps))
+    for step in steps:
+        gateway = find_gateway(proposal.plan.steps, step.cluster)
+        former_gateway = find_gateway(proposal.former_steps, step.cluster)
+        for (cluster, ref), planned in _plan_access_objects([step]).items():
+            former_ref = former_gateway.service if gateway and former_gateway and ref == gateway.service else ref
+            before = former.get((cluster, former_ref))
+            yield ObjectChange(step_id=step.id, cluster=cluster, ref=ref, before=before, after=planned)
+
+
+def _plan_access_objects(steps: Iterable[ReleaseStep]) -> dict[tuple[str, ObjectRef], Object]:
+    return {
+        (step.cluster, locate_object(obj, str(step.namespace))): obj
+        for step in steps
+        if list_rendered(step, *ACCESS_KINDS) and find_behaviour(step.chart) is not None
+        for obj in manifests(step)
+        if obj["kind"] in ACCESS_KINDS
+    }
+
+
+def _list_secret_changes(proposal: Proposal, step: Step, ref: ObjectRef) -> Iterator[ObjectChange]:
+    """Yield the Secret that a step overwrites, and the workload whose pod it deletes so that the pod reads the Secret."""
+    running = proposal.running
+    cluster = cluster_of(step)
+    live = running.get(cluster, ref)
+    change = ObjectChange(step_id=step.id, cluster=cluster, ref=ref, before=live)
+    reader = None
+    if isinstance(step, HandoffStep) and live is not None:
+        yield replace(change, after={}, is_certain=False)
+    elif isinstance(step, SecretStep) and live is not None:
+        yield replace(change, after={"data": running.answer(GivenSecrets()).data(step)})
+        reader = step.applied_by
+    elif isinstance(step, PasswordsStep) and live is None:
+        reader = step.applied_by
+    for release in select_releases(proposal.plan.steps) if reader is not None else ():
+        for workload in list_rendered(release, "StatefulSet"):
+            if (release.cluster, workload.namespace, f"{workload.name}-0") == (cluster, reader.namespace, reader.name):
+                yield _delete_pods(running, release, workload)
+
+
+def _list_leader_resets(proposal: Proposal) -> list[ObjectChange]:
+    """The other Raft nodes restart before one returns that has lost its blocks."""
+    nodes = proposal.returning.forgetful
+    others = [node for node in nodes.others if proposal.running.is_own(node)] if nodes else []
+    return collect_each(
+        lambda node: (_delete_pods(proposal.running, node, ref) for ref in list_consensus_sets(node)), others
+    )
+
+
+def _delete_pods(running: Running, step: ReleaseStep, workload: ObjectRef) -> ObjectChange:
+    change = read_release_object(running, step, workload, None)
+    return replace(change, after=change.before, deletes_pods=True)

@@ -1,0 +1,113 @@
+"""Classify changes of objects by kind and field: deleted data, replaced Secrets, restarts, access and lost manual changes.
+
+A run refuses effects that the user has not seen, so a sentence only depends on names and fields, never on times or on the order
+of responses.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from bevel_tui.plan.decide.effects.access_rules import compare_access
+from bevel_tui.plan.decide.effects.object_change import ObjectChange, list_lost_fields, replaces_pods
+from bevel_tui.plan.decide.steps.manual_changes import describe_lost
+from bevel_tui.records.effects import Announced, Effect, make_effect
+from bevel_tui.records.kubernetes.changed_objects import name_object, record_changes
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.snapshot import ChangedObject
+from bevel_tui.records.text.enumerations import join_names
+
+_DATA_KINDS = ("Namespace", "PersistentVolumeClaim", "Secret")
+#: maximum number of objects that a sentence names
+_NAMED = 3
+
+
+@dataclass(frozen=True, slots=True)
+class _Outcome:
+    """What happens to an object. `sentence` has the placeholders ``{objects}`` and ``{cluster}``."""
+
+    code: str
+    kind: Announced
+    sentence: str
+    is_loss: bool = False
+
+
+_GAPS = {
+    "forbidden": _Outcome(
+        "not-compared", "warning", "the run has not compared {objects} in {cluster}, because reading is forbidden"
+    ),
+    "unrendered": _Outcome(
+        "not-compared",
+        "note",
+        "the run has not compared {objects} in {cluster}, because the chart can't be rendered yet",
+    ),
+}
+_GATEWAY_RESTART = _Outcome(
+    "gateway-changes", "note", "the gateway of cluster {cluster} is updated; open connections may close"
+)
+_RECREATED = _Outcome("access-widens", "warning", "access may widen: the run recreates {objects} in {cluster}")
+
+
+def list_object_effects(changes: Sequence[ObjectChange]) -> list[Effect]:
+    """Return all effects of the changes except restarts. Objects with the same outcome in a cluster share an effect."""
+    deleted_namespaces = {(each.cluster, each.ref.name) for each in changes if each.ref.kind == "Namespace"}
+    listed = [each for each in changes if (each.cluster, each.ref.namespace) not in deleted_namespaces]
+    effects = _group_outcomes((change, outcome) for change in listed for outcome in _classify(change))
+    for change in listed:
+        if (lost := find_lost_change(change)) is not None:
+            effects += describe_lost(change.cluster, lost, is_certain=change.is_certain)
+    return effects
+
+
+def list_restart_effects(changes: Iterable[ObjectChange], gateway_ids: set[str]) -> list[Effect]:
+    """Return the restarts of workloads that are no nodes. `gateway_ids` are the steps that install a gateway."""
+    outcomes = []
+    for change in filter(replaces_pods, changes):
+        verb = "restart" if change.is_certain else "may restart"
+        restart = _Outcome("pods-restart", "note", f"the pods of {{objects}} in {{cluster}} {verb}")
+        outcomes.append((change, _GATEWAY_RESTART if change.step_id in gateway_ids else restart))
+    return _group_outcomes(outcomes)
+
+
+def find_lost_change(change: ObjectChange) -> ChangedObject | None:
+    """Return the manual changes that an object loses, with masked values. None if it loses none."""
+    lost = list_lost_fields(change)
+    ref = change.ref
+    return record_changes(ChangedObject(ref.kind, ref.namespace or "", ref.name, "", 0, ()), lost) if lost else None
+
+
+def _classify(change: ObjectChange) -> Iterator[_Outcome]:
+    if change.gap:
+        yield _GAPS[change.gap]
+    if change.ref.kind in _DATA_KINDS and change.before is not None:
+        yield from _classify_data(change)
+    for access in compare_access(change.ref.kind, change.before, change.after):
+        is_deleted_by_hand = change.before is None and change.installed is not None
+        yield _RECREATED if is_deleted_by_hand else _Outcome(access.code, access.kind, access.sentence)
+
+
+def _classify_data(change: ObjectChange) -> Iterator[_Outcome]:
+    if change.after is None and change.is_data:
+        verb = "permanently deletes" if change.is_certain else "may permanently delete"
+        yield _Outcome("data-deleted", "warning", f"the run {verb} {{objects}} in {{cluster}}", is_loss=True)
+    elif change.after is None:
+        yield _Outcome(
+            "data-deleted", "note", "the run deletes {objects} in {cluster}, which a deployment can recreate"
+        )
+    elif not KubeObject(change.before).data.items() <= KubeObject(change.after).data.items():
+        verb = "replaces" if change.is_certain else "may replace"
+        yield _Outcome("secret-replaced", "note", f"the run {verb} the content of {{objects}} in {{cluster}}")
+
+
+def _group_outcomes(outcomes: Iterable[tuple[ObjectChange, _Outcome]]) -> list[Effect]:
+    groups: dict[tuple[str, _Outcome], dict[str, ObjectChange]] = {}
+    for change, outcome in outcomes:
+        groups.setdefault((change.cluster, outcome), {})[change.place] = change
+    effects = []
+    for (cluster, outcome), changes in groups.items():
+        names = sorted(name_object(change.ref) for change in changes.values())
+        sentence = outcome.sentence.replace("{objects}", join_names(names, most=_NAMED)).replace("{cluster}", cluster)
+        effect = make_effect(outcome.code, cluster, sentence, outcome.kind)
+        effects.append(replace(effect, objects=tuple(sorted(changes)), is_loss=outcome.is_loss))
+    return effects

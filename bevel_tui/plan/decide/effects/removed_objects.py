@@ -1,0 +1,120 @@
+"""The objects that a run deletes: by uninstalling releases, by their delete hooks, and with their data."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+
+from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.effects.applied_objects import is_uninstalled, read_release_object
+from bevel_tui.plan.decide.effects.object_change import ObjectChange
+from bevel_tui.plan.decide.effects.object_effects import list_object_effects
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.removals import find_applying_program
+from bevel_tui.plan.decide.steps.manual_changes import locate_object, read_manifest
+from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_order, step_object
+from bevel_tui.plan.running.release_records import unpacked
+from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each, collect_each, select_each
+from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.records.labels import FOR_CONTRACTS, is_ours
+from bevel_tui.records.objects import JsonView, KubeObject, Object
+from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep, Step
+
+#: a command of a hook's script that deletes Secrets; the group has its arguments [besu-node/templates/node-hooks-pre-delete.yaml]
+_SECRET_DELETION = re.compile(r"delete ?secrets? (.*?)(?:\\n|$)", re.IGNORECASE | re.MULTILINE)
+
+
+def add_removal_effects(proposal: Proposal) -> Proposal:
+    """Add what `destroy` deletes, and the manual changes that a stopped network won't have again. Raises NoAnswer."""
+    running = proposal.running
+    kept_ids = loss_gate.list_kept_steps(proposal.refusals)
+    steps = [step for step in removal_order(proposal.all_steps) if cluster_of(step) in running.clusters]
+    changes = _list_changes(proposal, [step for step in steps if step.id not in kept_ids], purge=proposal.command.purge)
+    # the pods go too, so the deletion of their policy lets nobody in
+    effects = list_object_effects([change for change in changes if change.ref.kind != "NetworkPolicy"])
+    return replace(proposal, effects=(*proposal.effects, *effects))
+
+
+def list_removed_changes(proposal: Proposal) -> list[ObjectChange]:
+    """Return what the removals of a deployment delete. Raises NoAnswer."""
+    return _list_changes(proposal, proposal.removed, purge=True)
+
+
+def _list_changes(proposal: Proposal, steps: Sequence[Step], *, purge: bool) -> list[ObjectChange]:
+    staying = select_each(partial(_is_staying, proposal), select_releases(steps))
+    staying_places = {(step.cluster, step.namespace) for step in staying}
+
+    def list_own_changes(step: Step) -> Iterator[ObjectChange]:
+        if isinstance(step, ReleaseStep):
+            yield from () if step in staying else _list_release_changes(proposal, step, purge=purge)
+        elif isinstance(step, NamespaceStep):
+            if purge and (step.cluster, step.namespace) not in staying_places:
+                yield from _list_namespace_changes(proposal, step)
+        elif step in proposal.removed and (ref := step_object(step)) is not None:
+            yield _delete_object(step, ref, is_data=is_kept_with_data(step))
+
+    return collect_each(list_own_changes, steps)
+
+
+def _is_staying(proposal: Proposal, step: ReleaseStep) -> bool:
+    """Whether another program has installed the release, or applies it."""
+    records = proposal.running.revisions(step)
+    is_foreign = bool(records) and step not in proposal.removed
+    return is_foreign or find_applying_program(proposal.running, step, records) is not None
+
+
+def _delete_object(step: Step, ref: ObjectRef, *, is_data: bool) -> ObjectChange:
+    return ObjectChange(step_id=step.id, cluster=cluster_of(step), ref=ref, before={}, is_data=is_data)
+
+
+def _list_release_changes(proposal: Proposal, step: ReleaseStep, *, purge: bool) -> list[ObjectChange]:
+    running = proposal.running
+    records = running.revisions(step)
+    manifest = read_manifest(RunningCluster(running, step.cluster), records[-1]) if records else ()
+
+    def read(installed: Object) -> ObjectChange:
+        return read_release_object(running, step, locate_object(installed, str(step.namespace)), installed)
+
+    changes = apply_to_each(read, filter(is_uninstalled, manifest))
+    if not purge:
+        return changes
+    products = [product.ref for product in step.produces if (step.cluster, product.ref) not in proposal.removals.kept]
+    secrets = running.namespace(step.cluster, step.namespace).secret_names
+    data = [*running.claims_of(step), *(ref for ref in products if ref.kind == "Secret" and ref.name in secrets)]
+    changes += [_delete_object(step, ref, is_data=True) for ref in data]
+    for name in sorted((_list_hook_arguments(running, step) & secrets) - {ref.name for ref in data}):
+        deletion = _delete_object(step, ObjectRef("v1", "Secret", name, step.namespace), is_data=True)
+        changes.append(replace(deletion, is_certain=False))
+    return changes
+
+
+def _list_hook_arguments(running: Running, step: ReleaseStep) -> set[str]:
+    """The words with which the release's delete hooks call commands that delete Secrets."""
+    records = running.revisions(step)
+    if not records or records[-1].stored is None:
+        return set()
+    try:
+        release = JsonView(RunningCluster(running, step.cluster).unpack_object(records[-1].stored, unpacked))
+    except ValueError:
+        return set()
+    hooks = [hook for hook in release.parts("hooks") if {"pre-delete", "post-delete"} & set(hook.texts("events"))]
+    commands = (command for hook in hooks for command in _SECRET_DELETION.findall(hook.text("manifest")))
+    return {word for command in commands for word in re.findall(r"[\w.-]+", command)}
+
+
+def _list_namespace_changes(proposal: Proposal, step: NamespaceStep) -> list[ObjectChange]:
+    """A namespace that others created stays, and only loses the account that signs transactions."""
+    if step in proposal.removed:
+        ref = ObjectRef("v1", "Namespace", str(step.namespace))
+        return [_delete_object(step, ref, is_data=step.organization is not None)]
+    try:
+        secrets = map(KubeObject, proposal.running.namespace(step.cluster, step.namespace).secrets)
+    except Forbidden:
+        return []
+    accounts = [each for each in secrets if FOR_CONTRACTS in each.labels and is_ours(each, proposal.network.name)]
+    return [
+        _delete_object(step, ObjectRef("v1", "Secret", each.name, step.namespace), is_data=True) for each in accounts
+    ]

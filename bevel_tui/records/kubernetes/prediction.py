@@ -1,0 +1,65 @@
+"""Predict an object after Helm has applied a manifest to it, without asking the cluster.
+
+Helm sets the fields of the new manifest and removes those that only the old one had. Everything else stays: the API server's
+defaults, and what people and controllers added. A dry run would tell the same, but it needs the right to write.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bevel_tui.records.kubernetes.comparison import SERVER_DEFAULTS, choose_item_key, select_fields
+from bevel_tui.records.objects import KubeObject, Object
+
+_EMPTY: tuple[object, ...] = (None, "", [], {})
+
+
+def predict_object(installed: Object | None, wanted: Object, live: Object) -> Object:
+    """Return `live` as it will be when the manifest `wanted` has replaced the manifest `installed`. It has no status."""
+    merged = _merge(*(select_fields(KubeObject(obj)) for obj in (installed, wanted, live)))
+    metadata = {key: value for key, value in live["metadata"].items() if key not in ("labels", "annotations")}
+    return {"kind": wanted["kind"], **merged, "metadata": metadata | merged["metadata"]}
+
+
+def _merge(installed: Any, wanted: Any, live: Any) -> Any:
+    if installed in _EMPTY and wanted in _EMPTY:
+        return live
+    if isinstance(live, dict) and isinstance(wanted or {}, dict):
+        return _merge_maps(installed if isinstance(installed, dict) else {}, wanted or {}, live)
+    if key := _find_item_key(installed or [], wanted or [], live):
+        return _merge_items(key, installed or [], wanted or [], live)
+    if wanted in _EMPTY:
+        return None
+    is_unchanged = installed == wanted or (live is not None and not isinstance(live, list))
+    return live if is_unchanged and _is_stored_as(wanted, live) else wanted
+
+
+def _merge_maps(installed: Object, wanted: Object, live: Object) -> Object:
+    merged = {key: _merge(installed.get(key), wanted.get(key), live.get(key)) for key in {**live, **wanted}}
+    return {key: value for key, value in merged.items() if value is not None}
+
+
+def _find_item_key(*lists: object) -> str | None:
+    """The field by which these lists are merged. None for values that Helm replaces as a whole."""
+    items = [item for each in lists for item in (each if isinstance(each, list) else [None])]
+    return choose_item_key(items) if all(isinstance(item, dict) for item in items) else None
+
+
+def _merge_items(key: str, installed: list[Object], wanted: list[Object], live: list[Object]) -> list[Object]:
+    installed_items = {item[key]: item for item in installed}
+    live_items = {item[key]: item for item in live}
+    merged = [_merge(installed_items.get(item[key]), item, live_items.get(item[key])) for item in wanted]
+    managed = {item[key] for item in (*installed, *wanted)}
+    return merged + [item for item in live if item[key] not in managed]
+
+
+def _is_stored_as(wanted: object, live: object) -> bool:
+    """Whether the API server stores `wanted` as `live`. It adds defaults and omits zero values."""
+    if isinstance(wanted, dict) and isinstance(live, dict):
+        keys = wanted.keys() | (live.keys() - SERVER_DEFAULTS)
+        return all(_is_stored_as(wanted.get(key), live.get(key)) for key in keys)
+    if isinstance(wanted, list) and isinstance(live, list):
+        return len(wanted) == len(live) and all(map(_is_stored_as, wanted, live))
+    if wanted is None or live is None:
+        return not wanted and not live
+    return str(wanted) == str(live)

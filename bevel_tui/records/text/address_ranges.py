@@ -1,0 +1,22 @@
+"""Comparison of lists of CIDR ranges, as load balancers use them to restrict their clients."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from ipaddress import ip_network
+
+
+def is_within(inner: Sequence[str], outer: Sequence[str]) -> bool:
+    """Whether all addresses of the ranges `inner` are in those of `outer`. No range means all addresses."""
+    if not outer or not inner:
+        return not outer
+    return all(any(_is_subnet(text, other) for other in outer) for text in inner)
+
+
+def _is_subnet(inner: str, outer: str) -> bool:
+    """Kubernetes accepts blanks around a range, and host bits in it."""
+    try:
+        small, large = (ip_network(text.strip(), strict=False) for text in (inner, outer))
+    except ValueError:
+        return inner == outer
+    return small[0] in large and small[-1] in large
