@@ -11,6 +11,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.chain_height import read_chain_height
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, begin_observation, list_namespace_questions, read_answers
+from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.operations.deploy.moved_clusters import read_predecessor
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
@@ -19,6 +20,7 @@ from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.ledger_members import LedgerMembers
 from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks, OtherCluster
 from bevel_tui.plan.running.running import NoAnswer, OneObject, Running
+from bevel_tui.plan.running.step_questions import UnpackedRecord
 from bevel_tui.records.errors import Code
 
 #: seconds for a look at a cluster that the run does not need
@@ -56,6 +58,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
         NewestBlocks: read_blocks,
         ChainHeight: read_height,
         HasDnsRecords: read_dns,
+        UnpackedRecord: unpack_record,
     }
 
 

@@ -142,7 +142,9 @@ def _decide_destroy(proposal: Proposal) -> Proposal:
     if proposal.command.scope == "plan" or proposal.error is not None:
         return proposal
     staying = describe_staying_releases(proposal, removal_order(proposal.all_steps))
-    return replace(proposal, staying=(*staying, *loss_gate.describe_kept(proposal.refusals)))
+    from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects  # `status` needs no effects
+
+    return add_removal_effects(replace(proposal, staying=(*staying, *loss_gate.describe_kept(proposal.refusals))))
 
 
 def _pass_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:

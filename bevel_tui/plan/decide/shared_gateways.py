@@ -14,7 +14,6 @@ from ipaddress import ip_network
 from itertools import product
 from typing import TypeGuard
 
-from bevel_tui.network.access_effects import is_within
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
@@ -22,6 +21,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
+from bevel_tui.records.text.address_ranges import is_within
 
 #: origins of a gateway's releases, which networks share
 EDGE = frozenset({"gateways", "own"})

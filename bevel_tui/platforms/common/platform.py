@@ -132,8 +132,6 @@ class Platform(PlatformNaming):
     """Sizes and quorum, for a platform whose new networks get restricted pods, a NetworkPolicy and a disruption budget."""
     job_images: Callable[[Network], Sequence[str]] = lambda network: ()
     """Images of the Jobs that bevel-tui starts for checks, renewals and changes, besides the probe's."""
-    job_values: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    """Chart -> dotted paths of the values that only its Jobs read. A change of them restarts no node."""
     rewritten_config_maps: tuple[str, ...] = ()
     """ConfigMaps of a release that the scripts of nodes rewrite. That is no manual change."""
     fixed_size_charts: tuple[str, ...] = ()

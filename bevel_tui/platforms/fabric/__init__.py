@@ -56,7 +56,6 @@ PLATFORM = Platform(
     profiles_as_yaml=True,
     members_in_genesis=True,
     genesis_objects=_genesis_objects,
-    job_values={"fabric-peernode": ("certs.users", "global.podPolicy.variables.generate-certs")},
     fixed_size_charts=("fabric-external-chaincode",),
     requests={
         "fabric-orderernode": {"": (250, 512 * 10**6)},
