@@ -66,7 +66,8 @@ async def test_besu_moves_through_all_gateways_without_a_restart(clusters):
             assert (await clusters.run(api.deploy, network, exit_code=1))[-1].code == "not-admitted"
             await create_gateways(network, clusters.kubeconfig)
         events = await clusters.run(api.deploy, network)
-        assert [each.code for each in events if isinstance(each, Notice) and each.is_effect] == ["gateway-moves"]
+        codes = {each.code for each in events if isinstance(each, Notice) and each.is_effect}
+        assert codes == {"gateway-moves", "access-widens"}
         order = [
             each.code if isinstance(each, Notice) else each.step
             for each in events

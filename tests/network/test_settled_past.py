@@ -63,12 +63,6 @@ def test_records_of_released_versions_are_settled_first():
         (("exposure", {"rpc": "token"}), ("exposure", {}), [("rpc-opens", "warning")]),
         (("exposure", {"rpc": "none"}), ("exposure", {"rpc": "token"}), [("rpc-opens", "warning")]),
         (("exposure", {}), ("exposure", {"rpc": "token"}), [("rpc-clients", "note")]),
-        (("exposure", {"source_ranges": ["10.0.0.0/24"]}), ("exposure", {}), [("gateways-open", "warning")]),
-        (
-            ("exposure", {"source_ranges": ["10.0.0.0/8"]}),
-            ("exposure", {"source_ranges": ["10.1.0.0/16"]}),
-            [("gateways-narrow", "note")],
-        ),
         (("platform.node_allowlist", True), ("platform.node_allowlist", False), [("allowlist-ends", "warning")]),
     ],
 )

@@ -11,7 +11,9 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.node_effects import NodeChange, list_node_effects
 from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.effects.object_change import ObjectChange
 from bevel_tui.plan.decide.steps.step_effects import list_step_effects
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from tests.laws.world import World
 
 IN_TURN, TOGETHER = "restart in turn", "may restart at the same time"
@@ -46,7 +48,14 @@ def propose_change(before, after):
 def describe_restarts(proposal):
     """The sentence for each role, if the deployment upgrades every release."""
     upgrade = Decision("upgrade", "", records=(SimpleNamespace(status="deployed", digest="old"),), digest="new")
-    effects = list_step_effects(replace(proposal, decisions={step.id: upgrade for step in proposal.plan.steps}), {})
+    restarts = [
+        ObjectChange(step_id=step.id, cluster=step.cluster, ref=ref, before={}, after={}, deletes_pods=True)
+        for step in select_releases(proposal.plan.steps)
+        for ref in list_rendered(step, "StatefulSet")
+    ]
+    effects = list_step_effects(
+        replace(proposal, decisions={step.id: upgrade for step in proposal.plan.steps}), restarts
+    )
     return {effect.subject: effect.reason for effect in effects if effect.code == "nodes-restart"}
 
 
