@@ -61,6 +61,11 @@ def list_journals() -> list[Path]:
     return [path for _, path in sorted(journals, reverse=True)]
 
 
+def logs() -> Path:
+    """Tracebacks of bugs, and the debug logs of screens."""
+    return state() / "logs"
+
+
 def sandboxes() -> Path:
     """A folder for each running sandbox."""
     return state() / "sandbox"

@@ -168,7 +168,7 @@ def _run_command(program: str | None, arguments: list[str] | None) -> int:
         return ExitCode.OK
     except OSError as error:
         if error.errno not in {errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.EACCES}:
-            raise
+            return _show_bug(error)
         with contextlib.suppress(OSError):
             sys.stderr.write(f"error: {error.filename or 'the output'}: {error.strerror}\n")
         with contextlib.suppress(OSError):
@@ -177,12 +177,19 @@ def _run_command(program: str | None, arguments: list[str] | None) -> int:
     except Exception as error:
         user_error = _explain_error(error)
         if user_error is None:
-            raise
+            return _show_bug(error)
         from bevel_tui.cli.output.errors import show
 
         show(user_error)
         return user_error.exit_code
     return result if isinstance(result, int) else ExitCode.OK
+
+
+def _show_bug(error: Exception) -> ExitCode:
+    from bevel_tui.bug_reports import report_bug
+
+    sys.stderr.write(f"error: {report_bug(error)}\n")
+    return ExitCode.FAILED
 
 
 def _explain_error(error: Exception) -> BevelError | None:

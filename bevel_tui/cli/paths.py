@@ -20,6 +20,7 @@ def command(output: str) -> None:
     folders: dict[str, Path] = {
         "settings": locations.settings_file(),
         "runs": locations.runs(),
+        "logs": locations.logs(),
         "sandboxes": locations.sandboxes(),
         "local": locations.local_networks(),
         "charts": locations.charts(),

@@ -10,6 +10,7 @@ import asyncio
 import time
 from collections.abc import Iterable, Mapping
 
+from bevel_tui.bug_reports import report_task_failure
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.stop_pause_retry import limit_time
@@ -75,6 +76,7 @@ class ObjectCache:
                 self.errors.pop(kind, None)
                 self._synced[kind] = asyncio.Event()
                 self._tasks[kind] = asyncio.create_task(self._watch_kind(kind), name=f"watch {self.cluster} {kind}")
+                self._tasks[kind].add_done_callback(report_task_failure)
         await gather_or_stop(*(self._synced[kind].wait() for kind in watched_kinds))
 
     def get(self, kind: str, name: str) -> MutableObject | None:

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.masking.known_secrets import register_secret
 from bevel_tui.records.steps import DnsStep, KeysStep, ReleaseStep, SecretStep, SecretValue, Step, find_placeholders
 from bevel_tui.records.text import text_files
 from bevel_tui.records.trees import map_leaves
@@ -138,6 +139,7 @@ def _look_up(reference: SecretValue) -> str:
         value = os.environ.get(reference.env)
         if not value:
             raise LookupError(f"environment variable {reference.env} is not set")
+        register_secret(value)
         return value
     path = Path(reference.file or "").expanduser()
     try:
@@ -150,6 +152,7 @@ def _look_up(reference: SecretValue) -> str:
     text = text.removesuffix("\n").removesuffix("\r")
     if not text:
         raise LookupError(f"file {reference.file} is empty")
+    register_secret(text)
     return text
 
 

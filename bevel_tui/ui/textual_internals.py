@@ -8,10 +8,11 @@ from __future__ import annotations
 import os
 import re
 import select
+import sys
 from codecs import getincrementaldecoder
 from collections.abc import Iterable
 from contextlib import suppress
-from typing import TextIO, cast
+from typing import Any, TextIO, cast
 
 from textual._xterm_parser import XTermParser
 from textual.app import App
@@ -23,6 +24,8 @@ from textual.screen import Screen
 from textual.widget import MountError
 from textual.worker import WorkerFailed
 
+from bevel_tui.bug_reports import BugReport, report_bug
+from bevel_tui.debug_log import redirect_debug_log
 from bevel_tui.ui.signals import TerminalClosed, forget_terminal
 
 #: a mouse report in the X10 form, which terminals send after a reattach. Its three bytes could pass for keys
@@ -33,6 +36,16 @@ _BEGINNING_OF_REPORT = re.compile(rb"(\x1b\[(M.{0,2})?)?\Z", re.DOTALL)
 class GuardedApp(App[int]):
     """An application whose crashes are real, and show no secrets."""
 
+    _bug_report: BugReport | None = None
+
+    async def run_async(self, **options: Any) -> int | None:
+        """Run with the debug log in a file. After a crash, say where the traceback is."""
+        with redirect_debug_log():
+            code = await super().run_async(**options)
+        if self._bug_report is not None:
+            sys.stderr.write(f"error: {self._bug_report}\n")
+        return code
+
     def _handle_exception(self, error: Exception) -> None:
         """A callback that was due when the application began to exit may find its widgets gone. That is no crash."""
         cause = error.error if isinstance(error, WorkerFailed) else error
@@ -40,10 +53,11 @@ class GuardedApp(App[int]):
             super()._handle_exception(error)
 
     def _fatal_error(self) -> None:
-        """End with a traceback. Textual's own one shows local variables, which may hold a passphrase."""
-        from rich.traceback import Traceback
-
-        self.panic(Traceback())
+        """End with a bug report. Textual's own traceback shows local variables, which may hold a passphrase."""
+        error = self._exception
+        if error is not None and self._bug_report is None:
+            self._bug_report = report_bug(error.error if isinstance(error, WorkerFailed) else error)
+        self.panic()
 
 
 class SteadyScreen(Screen[None]):

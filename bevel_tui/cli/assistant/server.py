@@ -10,6 +10,7 @@ from mcp.server.mcpserver.exceptions import ToolError
 from mcp.types import ToolAnnotations
 
 from bevel_tui import __version__
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.cli.assistant.evidence import EvidenceReader, ToolAnswer
 from bevel_tui.records.errors import BevelError
 from bevel_tui.views.report.assistant_text import RULES
@@ -54,5 +55,9 @@ def _report_errors(
             raise ToolError(
                 evidence.mask(" ".join((f"[{error.code}]", error.message, *error.details, error.remedy)))
             ) from None
+        except ToolError:
+            raise
+        except Exception as error:
+            raise ToolError(evidence.mask(str(report_bug(error)))) from None
 
     return call

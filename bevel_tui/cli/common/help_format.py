@@ -33,8 +33,37 @@ SYNONYMS = {
 _REMOVAL = frozenset({"delete", "remove", "rm", "down", "undeploy", "uninstall", "teardown", "purge", "stop"})
 
 
+def _enable_debug_log(ctx: click.Context, _parameter: click.Parameter, is_on: bool) -> None:
+    if is_on and not ctx.resilient_parsing:
+        from bevel_tui.debug_log import enable_debug_log
+
+        ctx.find_root().with_resource(enable_debug_log())
+
+
+_DEBUG = click.Option(
+    ["--debug"],
+    is_flag=True,
+    envvar="BEVEL_TUI_DEBUG",
+    expose_value=False,
+    callback=_enable_debug_log,
+    help="Log requests, Helm calls and timings to stderr.",
+)
+
+
 class GroupedCommand(click.Command):
-    """A command whose `--help` groups its options."""
+    """A command whose `--help` groups its options. It also has `--debug`."""
+
+    def get_params(self, ctx: click.Context) -> list[click.Parameter]:
+        """The command's own parameters, then `--debug` and `--help`."""
+        parameters = super().get_params(ctx)
+        return [*parameters[: len(self.params)], _DEBUG, *parameters[len(self.params) :]]
+
+    def invoke(self, ctx: click.Context) -> object:
+        """Run the command, and then show the bugs of its background tasks."""
+        from bevel_tui.bug_reports import show_background_bugs
+
+        with show_background_bugs():
+            return super().invoke(ctx)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the command's own options, then the shared ones."""

@@ -11,6 +11,7 @@ import time
 from collections.abc import AsyncIterator, Callable
 from typing import Self
 
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.records.errors import BevelError, ExitCode
 from bevel_tui.records.events import AnyEvent, RunFinished
 from bevel_tui.tasks import run_tasks
@@ -82,6 +83,8 @@ async def render(
 def _explain_end(error: BaseException) -> RunFinished:
     if isinstance(error, BevelError):
         return broken_off(error.exit_code, error.message, error.remedy)
+    if isinstance(error, OSError):  # usually the output itself has failed
+        return broken_off(ExitCode.FAILED, error.strerror or type(error).__name__)
     if isinstance(error, Exception):
-        return broken_off(ExitCode.FAILED, f"internal error: {type(error).__name__}")
+        return broken_off(ExitCode.FAILED, *report_bug(error))
     return broken_off(ExitCode.INTERRUPTED, "interrupted")

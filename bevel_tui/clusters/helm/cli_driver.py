@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bevel_tui.clusters.helm.child_process import child_environment, run_child, scratch_prefix, write_private
-from bevel_tui.clusters.helm.driver import NOT_STARTED, HelmOperation, HelmOutcome, describe_render_error
+from bevel_tui.clusters.helm.driver import NOT_STARTED, HelmOperation, HelmOutcome, describe_render_error, log_helm_call
 from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
 from bevel_tui.records.errors import BevelError, Code
@@ -91,26 +91,27 @@ class HelmCli:
         """Carry out one operation; see `HelmDriver`."""
         if cancel is not None and cancel.is_set():
             return NOT_STARTED
-        with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
+        with log_helm_call(operation) as entry, tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
             folder = Path(name)
             async with private_kubeconfig(operation, folder) as kubeconfig:
                 outcome = await self._carry_out(operation, folder, kubeconfig, cancel)
                 if outcome.ok and operation.verb == "rollback":
                     outcome = replace(outcome, revision=await self._newest_revision(operation, folder, kubeconfig))
+            entry.result = outcome.summary
         return outcome
 
     async def render(self, operation: HelmOperation) -> str:
         """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
-        with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
+        with log_helm_call(operation, is_render=True), tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
             folder = Path(name)
             arguments = ["template", operation.release, str(operation.chart), "--include-crds"]
             arguments += ["--namespace", operation.namespace, *self._values_arguments(operation, folder)]
             if operation.verb == "upgrade":
                 arguments.append("--is-upgrade")
             code, out, err = await run_child([str(self.binary), *arguments], child_environment(self._environ, folder))
-        if code != 0:
-            error, _ = split_stderr(err)
-            raise describe_render_error(operation, error or one_line(err))
+            if code != 0:
+                error, _ = split_stderr(err)
+                raise describe_render_error(operation, error or one_line(err))
         return out
 
     async def _carry_out(

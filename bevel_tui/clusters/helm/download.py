@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import http.client
+import logging
 import ssl
 import threading
 import time
@@ -20,7 +21,10 @@ from urllib.parse import urlsplit, urlunsplit
 from bevel_tui import __version__, locations
 from bevel_tui.clusters.kube import proxies
 from bevel_tui.clusters.kube.tls import client_context
+from bevel_tui.debug_log import log_duration
 from bevel_tui.records.text.text_files import replace_file
+
+log = logging.getLogger(__name__)
 
 Result = TypeVar("Result")
 
@@ -134,7 +138,7 @@ def get(
     context = client_context()
     opener = urllib.request.build_opener(_Proxies(context), _Redirects(), urllib.request.HTTPSHandler(context=context))
     try:
-        with opener.open(request, timeout=TIMEOUT) as answer:
+        with log_duration(log, f"GET {hide_credentials(url)}"), opener.open(request, timeout=TIMEOUT) as answer:
             body = _read_body(answer, progress)
     except urllib.error.HTTPError as error:
         with contextlib.closing(error):

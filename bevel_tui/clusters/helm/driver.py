@@ -8,12 +8,17 @@ processes. Helm never waits for objects to become ready: the engine watches them
 from __future__ import annotations
 
 import asyncio
+import logging
 from collections.abc import Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Literal, Protocol
 
+from bevel_tui.debug_log import TimedAction, log_duration
 from bevel_tui.records.errors import BevelError, Code
+
+log = logging.getLogger(__name__)
 
 Reason = Literal["render", "conflict", "pending", "hook", "silent", "api", "cancelled", "killed", "other"]
 Verb = Literal["install", "upgrade", "uninstall", "rollback"]
@@ -63,6 +68,11 @@ class HelmOutcome:
     reason: Reason | None = None
     warnings: tuple[str, ...] = ()
 
+    @property
+    def summary(self) -> str:
+        """The result for the debug log. Helm's message is left out, because it may quote values."""
+        return "ok" if self.ok else f"failed ({self.reason})"
+
 
 NOT_STARTED = HelmOutcome(ok=False, error="cancelled before it started", reason="cancelled")
 
@@ -71,6 +81,12 @@ def describe_render_error(operation: HelmOperation, reason: str) -> BevelError:
     """Return the error of `HelmDriver.render`."""
     chart = Path(str(operation.chart)).name
     return BevelError(Code.CHART_RENDER, f"Chart {chart} failed to render for {operation.release}: {reason}")
+
+
+def log_helm_call(operation: HelmOperation, *, is_render: bool = False) -> AbstractContextManager[TimedAction]:
+    """Log an operation with its duration. Its values are left out, because they may hold secrets."""
+    verb = "template" if is_render else operation.verb
+    return log_duration(log, f"{operation.context}: helm {verb} {operation.namespace}/{operation.release}")
 
 
 class HelmDriver(Protocol):

@@ -20,7 +20,14 @@ import os
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.clusters.helm.driver import NOT_STARTED, HelmOperation, HelmOutcome, Reason, describe_render_error
+from bevel_tui.clusters.helm.driver import (
+    NOT_STARTED,
+    HelmOperation,
+    HelmOutcome,
+    Reason,
+    describe_render_error,
+    log_helm_call,
+)
 from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
 from bevel_tui.clusters.helm.sdk_process import SdkProcess, SdkProcesses
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
@@ -65,11 +72,13 @@ class HelmWorker:
             "keep_hooks": operation.keep_hooks,
             "revision": operation.revision,
         }
-        async with self._processes.use() as process, private_kubeconfig(operation, process.folder) as kubeconfig:
-            reply, warnings, killed = await self._ask_process(
-                process, {**request, "kubeconfig": str(kubeconfig)}, cancel
-            )
-        outcome = _describe_outcome(reply, is_cancelled=cancel is not None and cancel.is_set(), is_killed=killed)
+        with log_helm_call(operation) as entry:
+            async with self._processes.use() as process, private_kubeconfig(operation, process.folder) as kubeconfig:
+                reply, warnings, killed = await self._ask_process(
+                    process, {**request, "kubeconfig": str(kubeconfig)}, cancel
+                )
+            outcome = _describe_outcome(reply, is_cancelled=cancel is not None and cancel.is_set(), is_killed=killed)
+            entry.result = outcome.summary
         return replace(outcome, warnings=warnings)
 
     async def render(self, operation: HelmOperation) -> str:
@@ -82,12 +91,13 @@ class HelmWorker:
             "values": operation.values,
             "upgrade": operation.verb == "upgrade",
         }
-        async with self._processes.use() as process:
-            reply, warnings, _ = await self._ask_process(process, request, None)
-        if reply is None:
-            raise describe_render_error(operation, "; ".join(warnings) or "the Helm process exited unexpectedly")
-        if not reply["ok"]:
-            raise describe_render_error(operation, one_line(reply["error"]))
+        with log_helm_call(operation, is_render=True):
+            async with self._processes.use() as process:
+                reply, warnings, _ = await self._ask_process(process, request, None)
+            if reply is None:
+                raise describe_render_error(operation, "; ".join(warnings) or "the Helm process exited unexpectedly")
+            if not reply["ok"]:
+                raise describe_render_error(operation, one_line(reply["error"]))
         return reply.text("manifest")
 
     async def _ask_process(

@@ -22,6 +22,7 @@ from bevel_tui.clusters.kube import logins, oidc, proxies, tls, validate_context
 from bevel_tui.clusters.kube.contexts import Kubeconfig, kubeconfig_paths, read
 from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.masking.known_secrets import register_secret
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.text_files import MIB, read_bytes, read_text
@@ -90,6 +91,7 @@ class Credentials:
     async def prepare(self, refused: Credential | None = None) -> Credential:
         """Like `get`. `http_client` then has the credential's certificate."""
         credential = await self.get(refused)
+        register_secret(credential.token)
         if credential.token and not (credential.token.isascii() and credential.token.isprintable()):
             raise _unusable_entry_error(self.context, "its token contains an invalid character")
         http_client = self._http_clients.get(credential.pair) or await self._open_http_client(credential.pair)
@@ -104,6 +106,8 @@ class Credentials:
             yield "Authorization", f"Bearer {credential.token}"
         elif self._is_safe and (user.flag("username") or user.flag("password")):
             pair = f"{user.text('username')}:{user.text('password')}"
+            register_secret(user.text("password"))
+            register_secret(pair)
             yield "Authorization", f"Basic {base64.b64encode(pair.encode()).decode()}"
 
     async def close(self) -> None:

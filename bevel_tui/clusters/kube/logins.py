@@ -13,6 +13,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
+import logging
 import os
 import time
 from collections.abc import AsyncIterator, Iterator
@@ -22,8 +23,11 @@ from weakref import WeakKeyDictionary
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin, PluginRun
 from bevel_tui.clusters.terminal import MakeRoom, get_terminal_user, keep_terminal
+from bevel_tui.debug_log import log_duration
 from bevel_tui.records.errors import Code
 from bevel_tui.tasks import run_tasks
+
+log = logging.getLogger(__name__)
 
 #: seconds after which a plugin is taken to wait for a person; the same if it has written a text
 SLOW, SLOW_WITH_TEXT = 10.0, 2.0
@@ -261,7 +265,8 @@ class Login:
         seconds = TERMINAL_LIMIT if os.isatty(0) else UNATTENDED_LIMIT
         try:
             async with asyncio.timeout(seconds) as attempt.limit:
-                self._keep(await attempt.run.run())
+                with log_duration(log, f"Credential plugin {self._plugin.command}"):
+                    self._keep(await attempt.run.run())
         except TimeoutError:
             self._note_failure(self._describe_unfinished(*attempt.run.list_last_lines()))
         except AccessError as error:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import logging
 import os
 import re
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -17,12 +18,16 @@ from urllib.parse import urlencode
 from bevel_tui.clusters.kube.api_errors import UNTRUSTED, ApiError
 from bevel_tui.clusters.kube.credentials import Credentials
 from bevel_tui.clusters.kube.exec_plugins import Credential
+from bevel_tui.debug_log import log_duration
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.masking.known_secrets import register_secret_objects
 from bevel_tui.records.objects import MutableObject
 
 if TYPE_CHECKING:
     import aiohttp
     from multidict import CIMultiDict
+
+log = logging.getLogger(__name__)
 
 #: field manager of server-side apply, and user agent
 FIELD_MANAGER = "bevel-tui"
@@ -118,14 +123,16 @@ class Transport:
         for may_renew in (True, True, False):
             headers = self._build_headers(credential)
             headers.update({"Accept": accept or "application/json", "Content-Type": content_type})
-            answer = await self.credentials.http_client.request(  # type: ignore[no-untyped-call]
-                method,
-                self._build_url(path, query),
-                headers=headers,
-                body=body,
-                _request_timeout=timeout or aiohttp.ClientTimeout(total=ANSWER, sock_connect=10),
-            )
-            response: aiohttp.ClientResponse = answer.response
+            with log_duration(log, f"{self.context}: {method} {_add_query(path, query)}") as entry:
+                answer = await self.credentials.http_client.request(  # type: ignore[no-untyped-call]
+                    method,
+                    self._build_url(path, query),
+                    headers=headers,
+                    body=body,
+                    _request_timeout=timeout or aiohttp.ClientTimeout(total=ANSWER, sock_connect=10),
+                )
+                response: aiohttp.ClientResponse = answer.response
+                entry.result = str(response.status)
             if response.status != 401:
                 credential.is_accepted = True
                 break
@@ -144,9 +151,11 @@ class Transport:
         credential, url = await self.authorize(), self._build_url(path, query)
         for may_renew in (True, False):
             try:
-                socket = await self.credentials.http_client.open_websocket(
-                    url, self._build_headers(credential), protocols
-                )
+                # the query is not logged, because it has the command of an exec
+                with log_duration(log, f"{self.context}: WebSocket {path}"):
+                    socket = await self.credentials.http_client.open_websocket(
+                        url, self._build_headers(credential), protocols
+                    )
             except aiohttp.WSServerHandshakeError as error:
                 status = error.status
             except (aiohttp.ClientError, OSError, TimeoutError) as error:
@@ -172,13 +181,17 @@ class Transport:
             raise ApiError(401, "Unauthorized", " ".join((error.message, *error.details)), login=error) from None
 
     def _build_url(self, path: str, query: Mapping[str, str] | Sequence[tuple[str, str]] | None) -> str:
-        return f"{self.server}{path}?{urlencode(query)}" if query else f"{self.server}{path}"
+        return self.server + _add_query(path, query)
 
     def _build_headers(self, credential: Credential) -> CIMultiDict[str]:
         from multidict import CIMultiDict
 
         # Impersonation repeats a header for each group.
         return CIMultiDict([("User-Agent", FIELD_MANAGER), *self.credentials.list_headers(credential)])
+
+
+def _add_query(path: str, query: Mapping[str, str] | Sequence[tuple[str, str]] | None) -> str:
+    return f"{path}?{urlencode(query)}" if query else path
 
 
 def _may_repeat(method: str, failures: Sequence[_FailedAttempt], *, is_repeatable: bool) -> bool:
@@ -259,6 +272,7 @@ async def read_document(response: aiohttp.ClientResponse) -> MutableObject:
         document = None
     if not isinstance(document, dict):
         raise ApiError(0, "NotKubernetes", _describe_other_server(response, text))
+    register_secret_objects(document)
     return document
 
 

@@ -23,6 +23,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from datetime import UTC, datetime
 from pathlib import Path
 
+from bevel_tui.bug_reports import report_task_failure
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
 from bevel_tui.clusters.state.inventory import ensure_home
@@ -192,6 +193,7 @@ class Lease:
                     lease["spec"] = self._build_spec(transitions=int(lease["spec"].get("leaseTransitions") or 0) + 1)
                     self._held = await self._client.replace(lease)
                 self._renewing = asyncio.create_task(self._renew(), name=f"lease {self._cluster}")
+                self._renewing.add_done_callback(report_task_failure)
                 return last_holder
         raise self._refused("someone", None)
 

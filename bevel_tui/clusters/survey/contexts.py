@@ -14,6 +14,7 @@ from dataclasses import replace
 from importlib import import_module
 from typing import Any
 
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN, SANDBOX_DESCRIPTION
 from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.api_errors import AccessError
@@ -153,7 +154,7 @@ async def _survey_context(
     except BevelError as error:
         tell(_mark_unusable(row, error))
     except Exception as error:  # an error in one entry must not affect the others
-        tell(_mark_dead(row, f"{type(error).__name__}: {error}", REMEDY[Code.KUBECONFIG]))
+        tell(_mark_dead(row, *report_bug(error)))
     finally:
         if client is not None:
             await client.close()

@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from functools import cache, partial
 from itertools import chain, starmap
 
+from bevel_tui.bug_reports import report_task_failure
 from bevel_tui.clusters.connect_clusters import connect_client, simulation_of
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube import logins
@@ -145,6 +146,8 @@ class Watching:
 
             self._probers.append(asyncio.create_task(probe_for_ever(self, self.wanted.probe)))
             self._probers.append(asyncio.create_task(ask_nodes_for_ever(self)))
+        for task in self._probers:
+            task.add_done_callback(report_task_failure)
 
     async def __aexit__(self, *_: object) -> None:
         # the checks end first: they use the clients that the clusters' tasks close

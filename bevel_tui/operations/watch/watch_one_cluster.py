@@ -12,6 +12,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from itertools import starmap
 from typing import TypeVar
 
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import ContextChoice
@@ -223,7 +224,7 @@ class ClusterFeed:
             except TimeoutError:
                 self.access = Access("unreachable", f"no response within {_PATIENCE:.0f} s")
             except Exception as error:  # show the error, because a cluster that is not read would have no findings
-                message = f"unexpected error in bevel-tui: {type(error).__name__}: {error}"
+                message = ". ".join(report_bug(error))
                 self.access = Access("broken", message, self.client.server if self.client else "")
             finally:
                 if self.client is not None:

@@ -21,6 +21,7 @@ from typing import TYPE_CHECKING, Protocol, cast
 
 from bevel_tui import api
 from bevel_tui.api.simulation import read_loopback_routes
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import AnyEvent, RunFinished
 from bevel_tui.records.steps import CheckStep
@@ -252,7 +253,7 @@ class Session:
             code, message = ExitCode.INTERRUPTED, "interrupted"
             raise
         except Exception as error:
-            message = f"internal error: {type(error).__name__}: {error}"
+            message, remedy = report_bug(error)
         finally:
             from bevel_tui.views.report.saved_runs import save
 

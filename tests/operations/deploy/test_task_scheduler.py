@@ -212,7 +212,7 @@ async def test_timeout_or_exception_fails_only_its_task() -> None:
         "fine": "ok",
     }
     assert results["slow"].finished == 5
-    assert results["raises"].reason == "RuntimeError: no"
+    assert results["raises"].reason == "Internal error: RuntimeError: no"
 
 
 @pytest.mark.looptime(start=0)

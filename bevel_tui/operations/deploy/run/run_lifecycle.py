@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 from functools import cached_property
 from typing import Any, NamedTuple, TypeVar, cast
 
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
@@ -294,8 +295,8 @@ class Run:
             message = "\n".join((error.message, *error.details))
             return _Ending(outcome, error.exit_code, message, error.remedy, str(error.code))
         if crash is not None:
-            remedy = "This is a bug in bevel-tui; please report it and attach the journal for this run."
-            return _Ending("failed", ExitCode.FAILED, f"Internal error: {type(crash).__name__}: {crash}", remedy)
+            report = report_bug(crash)
+            return _Ending("failed", ExitCode.FAILED, report.message, report.remedy)
         interrupted = self.cancel.stage > 0 and not self.cancel.expired
         if complete or not self.cancel.stopping.is_set():
             return self._judge_steps(interrupted=interrupted)

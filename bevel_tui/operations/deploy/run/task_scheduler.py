@@ -9,15 +9,19 @@ from __future__ import annotations
 
 import asyncio
 import heapq
+import logging
 from collections.abc import Awaitable, Callable, Collection, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Literal
 
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation, RunControl
 from bevel_tui.records.problem import Problem
 from bevel_tui.tasks import run_tasks
+
+log = logging.getLogger(__name__)
 
 Outcome = Literal["ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
 #: outcomes after which dependants may start
@@ -371,9 +375,10 @@ class _Scheduler:
             else:  # an operation inside was cancelled, not the task
                 result = Result.failed("another program cancelled an operation")
         except Exception as error:
-            result = Result.failed(f"{type(error).__name__}: {error}")
+            result = Result.failed(*report_bug(error))
         finally:
             self.deadlines.pop(task.id, None)
+        log.debug("Step %s -> %s in %.0f ms", task.id, result.outcome, 1000 * (loop.time() - started))
         return replace(result, started=started, finished=loop.time(), parts=hold.parts)
 
     def _explain_timeout(self, task: Task, result: Result) -> Result:

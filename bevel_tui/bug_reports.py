@@ -1,0 +1,101 @@
+"""Saves the traceback of an unexpected exception, and words the message that tells the user where it is.
+
+Any code that catches `Exception` in order to carry on calls `report_bug`, and shows the result. The file has no local variables,
+because they may hold keys.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import sys
+import traceback
+import zlib
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from bevel_tui import __version__, locations
+
+if TYPE_CHECKING:
+    import asyncio
+    from pathlib import Path
+
+log = logging.getLogger(__name__)
+
+#: characters of an exception's message that are shown; the file has all of it
+_MAX_MESSAGE = 300
+
+
+class BugReport(NamedTuple):
+    """What to show the user. `remedy` names the file with the traceback."""
+
+    message: str
+    remedy: str
+
+    def __str__(self) -> str:
+        return f"{self.message}\n{self.remedy}"
+
+
+#: bugs in background tasks, which have no view to show them in
+_background_bugs: set[BugReport] = set()
+
+
+def report_bug(error: BaseException) -> BugReport:
+    """Save the masked traceback of `error`, and return the report that the caller has to show."""
+    from bevel_tui.records.masking.known_secrets import mask_secrets
+
+    text = mask_secrets("".join(traceback.format_exception(error)))
+    log.debug("Unexpected exception\n%s", text.rstrip())
+    while isinstance(error, BaseExceptionGroup):
+        error = error.exceptions[0]
+    summary = mask_secrets("".join(traceback.format_exception_only(error))).strip().partition("\n")[0]
+    message = f"Internal error: {summary[:_MAX_MESSAGE]}"
+    try:
+        path = _save_traceback(error, text)
+    except OSError as failure:
+        reason = f"Traceback not saved ({failure.strerror}); run the command with --debug to see it."
+        return BugReport(message, f"This is a bug in bevel-tui; please report it. {reason}")
+    return BugReport(message, f"This is a bug in bevel-tui; please report it. Traceback: {path}")
+
+
+def _save_traceback(error: BaseException, text: str) -> Path:
+    """The file is named after the place of the bug, so a bug that recurs in a dashboard doesn't fill the disk."""
+    import platform
+
+    from bevel_tui.records.text.text_files import replace_file
+
+    innermost = [(frame.filename, frame.lineno) for frame in traceback.extract_tb(error.__traceback__, limit=-3)]
+    checksum = zlib.crc32(f"{type(error)} {innermost}".encode(errors="replace"))
+    path = locations.logs() / f"traceback-{checksum:08x}.txt"
+    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    heading = f"bevel-tui {__version__}, Python {platform.python_version()}, {sys.platform} {platform.machine()}"
+    replace_file(path, f"{heading}\n\n{text}".encode(errors="replace"), is_private=True)
+    return path
+
+
+def report_task_failure(task: asyncio.Future[Any]) -> None:
+    """Done callback for a background task that handles its expected errors, and whose result nobody reads."""
+    error = None if task.cancelled() else task.exception()
+    if error is not None:
+        _background_bugs.add(report_bug(error))
+
+
+@contextlib.contextmanager
+def show_background_bugs() -> Iterator[None]:
+    """Print the bugs of background tasks and callbacks when the block ends, by which time any screen has closed."""
+    asyncio_log = logging.getLogger("asyncio")
+    asyncio_log.addFilter(_divert_exception)
+    try:
+        yield
+    finally:
+        asyncio_log.removeFilter(_divert_exception)
+        while _background_bugs:
+            sys.stderr.write(f"warning: {_background_bugs.pop()}\n")
+
+
+def _divert_exception(record: logging.LogRecord) -> bool:
+    """Take over the exceptions that asyncio would print unmasked, or that would get lost behind a screen."""
+    error = record.exc_info[1] if record.exc_info else None
+    if error is not None:
+        _background_bugs.add(report_bug(error))
+    return error is None

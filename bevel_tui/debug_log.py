@@ -1,0 +1,102 @@
+"""`--debug`: shows the records of the `bevel_tui` loggers on stderr, or writes them to a file while a screen is open.
+
+Modules log what they did and how long it took, never headers, bodies or Helm values. Masking is only the second line of defence.
+The loggers of libraries stay off, because some of them do log headers.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+import sys
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TextIO
+
+from bevel_tui import __version__, locations
+
+_LOGGER = logging.getLogger("bevel_tui")
+
+
+@dataclass(slots=True)
+class TimedAction:
+    """Lets the block of `log_duration` state its result."""
+
+    result: str = "ok"
+
+
+@contextlib.contextmanager
+def log_duration(log: logging.Logger, action: str) -> Iterator[TimedAction]:
+    """Log an action with its result and duration. Of an exception, only the type is logged."""
+    entry = TimedAction()
+    started = time.monotonic()
+    try:
+        yield entry
+    except BaseException as error:
+        entry.result = type(error).__name__
+        raise
+    finally:
+        log.debug("%s -> %s in %.0f ms", action, entry.result, 1000 * (time.monotonic() - started))
+
+
+class _MaskingHandler(logging.Handler):
+    def __init__(self) -> None:
+        super().__init__()
+        self.setFormatter(logging.Formatter("%(asctime)s.%(msecs)03d %(message)s", "%H:%M:%S"))
+        #: None: the current stderr, which a progress display may have replaced
+        self.file: TextIO | None = None
+
+    def emit(self, record: logging.LogRecord) -> None:
+        from bevel_tui.records.masking.known_secrets import mask_secrets
+
+        with contextlib.suppress(OSError, ValueError):  # a full disk or a closed stream must not fail the command
+            print(mask_secrets(self.format(record)), file=self.file or sys.stderr, flush=True)
+
+
+_HANDLER = _MaskingHandler()
+
+
+@contextlib.contextmanager
+def enable_debug_log() -> Iterator[None]:
+    """Log during the block. Does nothing if the log is already on."""
+    if _HANDLER in _LOGGER.handlers:
+        yield
+        return
+    previous_level = _LOGGER.level
+    _LOGGER.setLevel(logging.DEBUG)
+    _LOGGER.addHandler(_HANDLER)
+    started = time.monotonic()
+    _LOGGER.debug("bevel-tui %s, Python %s, %s", __version__, sys.version.split()[0], sys.platform)
+    try:
+        yield
+    finally:
+        _LOGGER.debug("Command ended after %.2f s", time.monotonic() - started)
+        _LOGGER.removeHandler(_HANDLER)
+        _LOGGER.setLevel(previous_level)
+
+
+@contextlib.contextmanager
+def redirect_debug_log() -> Iterator[None]:
+    """If the log is on, write it to a private file during the block, and print the file's path first."""
+    if _HANDLER not in _LOGGER.handlers:
+        yield
+        return
+    path = locations.logs() / f"debug-{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}.log"
+    try:
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        path.touch(0o600)
+        file = path.open("a", encoding="utf-8", errors="replace")
+        notice = f"Debug log: {path}\n"
+    except OSError as error:
+        file = open(os.devnull, "w", encoding="utf-8", errors="replace")  # noqa: SIM115, PTH123 - closed below
+        notice = f"warning: The debug log cannot be written to {path}: {error.strerror}.\n"
+    sys.stderr.write(notice)  # it is visible again when the screen closes
+    _HANDLER.file = file
+    try:
+        yield
+    finally:
+        _HANDLER.file = None
+        with contextlib.suppress(OSError):
+            file.close()

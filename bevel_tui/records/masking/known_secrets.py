@@ -1,0 +1,57 @@
+"""The secrets that this process has handled, so that they can be masked wherever an exception or a log line quotes them.
+
+Patterns only recognize secrets with a known format. A password has none, so whoever reads one registers it here.
+"""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+from collections.abc import Iterator
+
+from bevel_tui.records.masking.redaction import Redaction
+from bevel_tui.records.objects import KubeObject, Object
+
+#: shorter values of Secrets, and lines of longer ones, are mostly words such as "admin" that also occur in object names
+_MIN_LENGTH = 8
+
+_secrets: set[str] = set()
+#: decoded only when something is masked, because most commands mask nothing
+_encoded_secrets: set[str] = set()
+
+
+def register_secret(value: str | None) -> None:
+    """Mask this value from now on."""
+    if value:
+        _secrets.add(value)
+
+
+def register_secret_objects(response: Object) -> None:
+    """Mask the values of the Secrets in an API response, if it has any. Helm's large release records are left out."""
+    if response.get("kind") not in ("Secret", "SecretList"):
+        return
+    for secret in map(KubeObject, response.get("items") or [response]):
+        if secret.get("type") != "helm.sh/release.v1":
+            _encoded_secrets.update(map(str, secret.data.values()))
+
+
+def mask_secrets(text: str) -> str:
+    """Return the text with registered secrets masked, and anything that looks like a key, a token or a password."""
+    return Redaction(tuple(_list_spellings())).text("", text)
+
+
+def _list_spellings() -> Iterator[str]:
+    """Yield each secret in the forms that a message may quote: as it is, escaped, in base64, and line by line."""
+    for secret in _secrets.copy():  # other threads may add to the sets
+        yield from (secret, repr(secret)[1:-1], base64.b64encode(secret.encode(errors="replace")).decode())
+        yield from _split_lines(secret)
+    for encoded in _encoded_secrets.copy():
+        with contextlib.suppress(ValueError):
+            decoded = base64.b64decode(encoded)
+            if len(decoded) >= _MIN_LENGTH:
+                yield from (encoded, repr(decoded)[2:-1])
+                yield from _split_lines(decoded.decode())
+
+
+def _split_lines(secret: str) -> list[str]:
+    return [line for line in secret.splitlines() if len(line) >= _MIN_LENGTH]
