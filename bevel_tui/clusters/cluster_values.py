@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.survey.providers import find_default_class
+from bevel_tui.diagnosis.preflight.storage import find_default_class
 from bevel_tui.plan.object_values import put_object_values
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject

@@ -21,6 +21,7 @@ class Simulation(BaseModel):
     - `dial`: from ``host:port`` in the simulated network to ``address:port`` on loopback, like curl's --connect-to.
     - `speed`: factor for simulated time (2.0: twice as fast).
     - `external_dns`: the sandbox itself reads external-dns' annotations, so the clusters have no Deployment of it.
+    - `load_balancer`: the sandbox itself gives addresses to Services, so the cluster shows no controller for that.
     """
 
     model_config = ConfigDict(frozen=True, extra="ignore")
@@ -30,3 +31,4 @@ class Simulation(BaseModel):
     dns: str
     dial: dict[str, str] = {}
     external_dns: bool = True
+    load_balancer: bool = True

@@ -34,6 +34,7 @@ AccessState = Literal[
     "unreachable",
     "denied",
     "expired",
+    "certificate-expired",
     "plugin-missing",
     "plugin-failed",
     "login",

@@ -8,6 +8,7 @@ from typing import Literal
 from pydantic import BaseModel, ConfigDict
 
 from bevel_tui.records.checks import CheckStatus
+from bevel_tui.records.problem import Problem
 
 #: the progress of the survey; `login`: a credential plugin needs the terminal and was not started
 SurveyState = Literal["waiting", "asking", "login", "reachable", "dead"]
@@ -61,6 +62,10 @@ class SurveyRow:
     load_balancer: bool | None = None
     #: the source of that fact
     load_balancer_why: str = ""
+    #: a self-managed cluster whose load balancers or nodes have only private addresses, so it may be behind NAT
+    has_private_addresses: bool = False
+    #: what the checks of a deployment would report for a network with a gateway and the default StorageClass
+    problems: tuple[Problem, ...] = ()
     #: missing rights that a deployment needs; empty: none; None: not checked
     missing_rights: tuple[str, ...] | None = None
     gateways: tuple[FoundGateway, ...] | None = None

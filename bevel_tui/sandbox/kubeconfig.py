@@ -24,6 +24,15 @@ class KubeconfigEntry:
     authority_pem: bytes
     token: str = field(repr=False)
     namespace: str | None = None
+    #: a certificate and its key as PEM, which replace the token
+    client_certificate: tuple[bytes, bytes] | None = field(default=None, repr=False)
+
+
+def _build_user(entry: KubeconfigEntry) -> dict[str, str]:
+    if entry.client_certificate is None:
+        return {"token": entry.token}
+    certificate, key = (base64.b64encode(pem).decode() for pem in entry.client_certificate)
+    return {"client-certificate-data": certificate, "client-key-data": key}
 
 
 def build_kubeconfig(entries: Iterable[KubeconfigEntry]) -> dict[str, object]:
@@ -43,7 +52,7 @@ def build_kubeconfig(entries: Iterable[KubeconfigEntry]) -> dict[str, object]:
             }
             for e in entries
         ],
-        "users": [{"name": e.context, "user": {"token": e.token}} for e in entries],
+        "users": [{"name": e.context, "user": _build_user(e)} for e in entries],
         "contexts": [
             {
                 "name": e.context,

@@ -88,7 +88,7 @@ async def serve(
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
     from bevel_tui.sandbox.assembly import SandboxRuntime
     from bevel_tui.sandbox.faults.inject import activate_fault
-    from bevel_tui.sandbox.imitations.catalogue import apply_imitation
+    from bevel_tui.sandbox.imitations.catalogue import apply_imitations
     from bevel_tui.sandbox.workloads.commands import run_command
 
     async with AsyncExitStack() as stack:
@@ -113,11 +113,12 @@ async def serve(
             for name, server in servers.items():
                 server.commands = partial(run_command, runtime.world, name)
                 server.connect_pod = partial(runtime.gateways.connect_pod, name)
-            for imitation in imitations:
-                await apply_imitation(runtime.world, servers, imitation)
+            entries = await apply_imitations(runtime.world, servers, imitations)
+            for site in runtime.world.sites.values():  # the first client must not read an outdated description
+                await runtime.descriptions.write(site)
             for fault in faults:
                 await activate_fault(runtime.world, servers, fault)
-            kubeconfig = write_kubeconfig(servers.values(), folder / "kubeconfig")
+            kubeconfig = write_kubeconfig(entries, folder / "kubeconfig")
         except OSError as error:
             raise BevelError(Code.SANDBOX, f"The sandbox cannot start: {error}") from error
         yield RunningSandbox(kubeconfig, runtime, dict(servers))

@@ -10,6 +10,8 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
+from bevel_tui.diagnosis.preflight.facts import ClusterFacts
+from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer
 from bevel_tui.records.survey import FoundGateway, SurveyRow
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
@@ -70,11 +72,13 @@ LOGIN = replace(
 TWIN = ready(
     "west-reader", uid="west-admin", same_as=("west-admin",), missing_rights=("cluster-wide: create namespaces",)
 )
+KIND_BALANCER = check_load_balancer(ClusterFacts({}.get, "kind"))
 KIND = ready(
     "kind-lab",
     provider="kind",
     load_balancer=False,
-    load_balancer_why="kind has no load balancer: install cloud-provider-kind or MetalLB",
+    load_balancer_why=KIND_BALANCER.reason,
+    problems=(KIND_BALANCER.problem,),
     nodes=1,
     ready_nodes=1,
     cpu=4.0,

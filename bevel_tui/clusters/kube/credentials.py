@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING
 from urllib.parse import quote, urlsplit, urlunsplit
 
 from bevel_tui.clusters.kube import logins, oidc, proxies, tls, validate_context
+from bevel_tui.clusters.kube.client_certificate import raise_if_expired
 from bevel_tui.clusters.kube.contexts import Kubeconfig, kubeconfig_paths, read
 from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin
 from bevel_tui.records.errors import BevelError, Code
@@ -79,6 +80,8 @@ class Credentials:
         if refused is not None:
             self._read_user_again()
         if not self.is_renewable:
+            if refused is self._stored:
+                raise_if_expired(self.context, refused)
             return self._stored
         if self.login is None:
             credential = await oidc.get_credential(self.entry.user["auth-provider"]["config"], refused)

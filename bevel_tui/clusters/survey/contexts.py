@@ -21,16 +21,22 @@ from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import Context, Kubeconfig
 from bevel_tui.clusters.kube.credentials import load_credentials, uses_plugin
+from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.survey import providers
 from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.diagnosis.preflight.facts import KINDS, ClusterFacts
+from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
+from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer, has_private_addresses
+from bevel_tui.diagnosis.preflight.storage import check_storage, find_default_class
 from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.rights import Permission, describe_needs
 from bevel_tui.records.errors import REMEDY, BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import JsonView, KubeObject, Object
+from bevel_tui.records.simulation import CONFIGMAP_KEY, Simulation
 from bevel_tui.records.survey import SurveyRow
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.records.text.shell import in_context, quoted
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 #: timeouts in seconds for the version of a cluster, and then for all other data
@@ -161,6 +167,8 @@ async def _survey_context(
 
 
 def _mark_refused(row: SurveyRow, error: ApiError) -> SurveyRow:
+    if error.login is not None:
+        return _mark_unusable(row, error.login)
     if error.status not in {401, 403}:
         return _mark_dead(row, error.message, REMEDY[Code.CLUSTER_UNREACHABLE])
     remedy = LOG_IN_AGAIN if error.status == 401 else REMEDY[Code.ACCESS_DENIED]
@@ -171,7 +179,7 @@ def _mark_unusable(row: SurveyRow, error: BevelError) -> SurveyRow:
     cause = " ".join((error.message, *error.details))
     if isinstance(error, AccessError) and error.state == "login":
         return replace(row, state="login", cause=cause, remedy="Press L to log in.", complete=True)
-    is_denied = row.has_plugin and error.code is not Code.CLUSTER_UNREACHABLE
+    is_denied = error.code is Code.ACCESS_DENIED or (row.has_plugin and error.code is not Code.CLUSTER_UNREACHABLE)
     return _mark_dead(replace(row, is_denied=is_denied), cause, error.remedy)
 
 
@@ -185,6 +193,7 @@ def _mark_dead(row: SurveyRow, cause: str, remedy: str) -> SurveyRow:
 async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
     """Query everything except the version, in parallel. Data that is refused or late is listed in `unread`."""
     unread: list[str] = []
+    objects: dict[str, list[Object] | None] = {}
 
     async def asked(what: str, question: Awaitable[Any]) -> Any:
         try:
@@ -197,35 +206,59 @@ async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
             unread.append(f"{what}: no response in time")
         return None
 
-    system, apis, nodes, classes, services, deployments, rights, description, inventories = await gather_or_stop(
+    async def list_objects(what: str, kind: str, namespace: str | None = None) -> None:
+        objects[kind] = await asked(what, client.list(KINDS[kind], kind, namespace))
+
+    system, apis, rights, description, inventories, *_ = await gather_or_stop(
         asked("namespace kube-system", client.get(SYSTEM)),
         asked("API groups", client.request("GET", "/apis")),
-        asked("nodes", client.list("v1", "Node")),
-        asked("StorageClasses", client.list("storage.k8s.io/v1", "StorageClass")),
-        asked("Services", client.list("v1", "Service")),
-        asked("Deployments", client.list("apps/v1", "Deployment")),
         asked("rights", find_missing_rights(client, NEEDS)),
-        asked("sandbox", client.get(SANDBOX_DESCRIPTION)),
-        asked("networks", client.list("v1", "ConfigMap", HOME)),
+        asked("optional", client.get(SANDBOX_DESCRIPTION)),
+        asked("optional", client.list("v1", "ConfigMap", HOME)),
+        list_objects("nodes", "Node"),
+        list_objects("StorageClasses", "StorageClass"),
+        list_objects("Services", "Service"),
+        list_objects("Deployments", "Deployment"),
+        list_objects("optional", "Pod", "kube-system"),  # all pods would take too long in large clusters
+        list_objects("optional", "PersistentVolume"),
     )
+    nodes, services, deployments = objects["Node"], objects["Service"], objects["Deployment"]
     groups = [group.text("name") for group in JsonView(apis).parts("groups")]
     gateways = await asked("Gateways", client.list(GATEWAY_API, "Gateway")) if GATEWAY_GROUP in groups else None
     provider = providers.detect_provider(row.version, client.server, nodes or (), groups)
-    simulated = description is not None
-    balancer, balancer_reason = providers.load_balancer(provider, services, groups, simulated=simulated)
+    gets_addresses = _has_simulated_balancer(description) or find_by_context(row.context) is not None
+    facts = ClusterFacts(objects.get, provider, frozenset(groups), gets_addresses)
     return replace(
-        _add_storage(_add_nodes(row, nodes), classes),
+        _add_checks(_add_storage(_add_nodes(row, nodes), objects["StorageClass"]), facts),
         complete=True,
         provider=provider,
         uid=KubeObject(system).uid,
-        load_balancer=balancer,
-        load_balancer_why=balancer_reason,
         missing_rights=None if rights is None else describe_needs(rights),
         gateways=None if services is None else providers.find_gateways(services, gateways or ()),
         external_dns=None if deployments is None else any(map(providers.is_external_dns, deployments)),
         networks=tuple(sorted(_list_networks(inventories))),
-        simulated=simulated,
-        unread=tuple(note for note in unread if not note.startswith(("sandbox", "networks"))),
+        simulated=description is not None,
+        unread=tuple(note for note in unread if not note.startswith("optional")),
+    )
+
+
+def _has_simulated_balancer(description: Object | None) -> bool:
+    try:
+        return Simulation.model_validate_json(KubeObject(description).data.get(CONFIGMAP_KEY, "")).load_balancer
+    except ValueError:
+        return False
+
+
+def _add_checks(row: SurveyRow, facts: ClusterFacts) -> SurveyRow:
+    """Add what the checks of a deployment would say about a network with the default class and a gateway."""
+    balancer = check_load_balancer(facts)
+    problems = (check_ip_family(facts), check_storage(facts), balancer.problem)
+    return replace(
+        row,
+        load_balancer=balancer.is_available,
+        load_balancer_why=balancer.reason,
+        has_private_addresses=has_private_addresses(facts),
+        problems=tuple(replace(each, remedy=in_context(each.remedy, row.context)) for each in problems if each),
     )
 
 
@@ -240,7 +273,7 @@ def _add_nodes(row: SurveyRow, objects: list[Object] | None) -> SurveyRow:
 def _add_storage(row: SurveyRow, classes: list[Object] | None) -> SurveyRow:
     if classes is None:
         return row
-    default_class = providers.find_default_class(classes)
+    default_class = find_default_class(classes)
     names = tuple(storage_class.name for storage_class in map(KubeObject, classes))
     return replace(row, storage_class=default_class.name if default_class else None, storage_classes=names)
 

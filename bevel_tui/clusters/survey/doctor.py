@@ -23,6 +23,7 @@ from bevel_tui.clusters.kube import validate_context
 from bevel_tui.clusters.kube.contexts import Kubeconfig, read
 from bevel_tui.clusters.kube.credentials import uses_plugin
 from bevel_tui.clusters.survey.chart_checks import check_charts
+from bevel_tui.diagnosis.preflight.access import check_client_certificate
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.versions.version_facts import list_unreviewed_defaults
 from bevel_tui.records.errors import BevelError
@@ -34,8 +35,6 @@ from bevel_tui.tasks import gather_all, gather_or_stop
 PACKAGES = ("textual", "rich", "kubernetes", "pydantic", "dnspython", "questionary", "helm-python-sdk")
 #: timeout in seconds for one query to a resolver
 PATIENCE = 5.0
-#: a client certificate that expires within this number of days causes a warning
-SOON = 7
 #: smallest supported terminal
 COLUMNS, LINES = 80, 24
 
@@ -151,26 +150,16 @@ def _find_hidden_contexts(kubeconfig: Kubeconfig) -> Iterator[Answer]:
 
 
 def _check_certificates(kubeconfig: Kubeconfig) -> Iterator[Answer]:
-    """Yield client certificates that have expired or will expire soon.
-
-    Clusters refuse them with 401 and give no reason.
-    """
-    from cryptography import x509
-
-    current_time = datetime.now(UTC)
+    """Yield client certificates that have expired or will expire soon."""
     for name, user in kubeconfig.users.items():
         try:
             inline = user.get("client-certificate-data")
             pem = base64.b64decode(inline) if inline else Path(user["client-certificate"]).read_bytes()
-            ends = x509.load_pem_x509_certificate(pem).not_valid_after_utc
         except (KeyError, OSError, ValueError):
             continue  # there is no certificate, or the connection reports the error
-        subject, end = f"user {name}", f"{ends:%Y-%m-%d %H:%M} UTC"
-        remedy = "Download the kubeconfig again from its provider."
-        if ends < current_time:
-            yield _fail("kubeconfig", subject, f"the client certificate expired on {end}", remedy)
-        elif (ends - current_time).days < SOON:
-            yield _warn("kubeconfig", subject, f"the client certificate is valid until {end}", remedy)
+        if problem := check_client_certificate(pem, datetime.now(UTC)):
+            answer = _fail if problem.severity == "error" else _warn
+            yield answer("kubeconfig", f"user {name}", problem.cause, problem.remedy)
 
 
 def _check_file(path: Path) -> Answer:

@@ -1,4 +1,4 @@
-"""Detection of a cluster's provider, its support for load balancers, and its gateways. The functions perform no I/O.
+"""Detection of a cluster's provider and its gateways. The functions perform no I/O.
 
 The rules use gitVersion suffixes and node labels that EKS, AKS, GKE, DOKS, OpenShift, kind, minikube and k3s set
 themselves. The providerID of nodes is only used if these are missing, because it only shows who owns the machines.
@@ -15,7 +15,6 @@ from bevel_tui.records.objects import KubeObject, KubeService, Object
 from bevel_tui.records.survey import FoundGateway, Provider
 from bevel_tui.records.text.quantities import number
 
-DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
 _LABELS: tuple[tuple[str, Provider], ...] = (
     ("node.openshift.io/os_id", "OpenShift"),
     ("eks.amazonaws.com/nodegroup", "EKS"),
@@ -35,18 +34,6 @@ _HOSTS: tuple[tuple[str, Provider], ...] = (
 _VERSIONS: tuple[tuple[str, Provider], ...] = (("-eks-", "EKS"), ("-gke.", "GKE"), ("+k3s", "k3s"))
 _PROVIDER_IDS: tuple[tuple[str, Provider], ...] = (("kind://", "kind"), ("k3s://", "k3s"), ("digitalocean://", "DOKS"))
 
-#: providers whose clusters assign an address to every Service of type LoadBalancer
-_CLOUDS: Mapping[Provider, str] = {
-    "EKS": "AWS provides load balancers",
-    "AKS": "Azure provides load balancers",
-    "GKE": "Google Cloud provides load balancers",
-    "DOKS": "DigitalOcean provides load balancers",
-    "k3s": "k3s includes ServiceLB, unless it was disabled",
-}
-_WITHOUT: Mapping[Provider, str] = {
-    "kind": "kind has no load balancer: install cloud-provider-kind or MetalLB",
-    "minikube": "in minikube, Services only have an address while `minikube tunnel` is running",
-}
 _GATEWAY_NAMES: Mapping[str, Literal["haproxy", "ambassador", "istio"]] = {
     "haproxy-ingress": "haproxy",
     "kubernetes-ingress": "haproxy",
@@ -57,11 +44,6 @@ _GATEWAY_NAMES: Mapping[str, Literal["haproxy", "ambassador", "istio"]] = {
     "ingressgateway": "istio",
     "istio-gateway": "istio",
 }
-
-
-def describe_missing_balancer(nodes: Sequence[Object]) -> str | None:
-    """Return what a cluster with these nodes needs before Services get an address. None if it probably needs nothing."""
-    return _WITHOUT.get(detect_provider("", "", nodes, ()))
 
 
 def detect_provider(version: str, server: str, nodes: Sequence[Object], groups: Iterable[str]) -> Provider:
@@ -83,27 +65,6 @@ def detect_provider(version: str, server: str, nodes: Sequence[Object], groups: 
         if any(node.spec.text("providerID").startswith(start) for node in views):
             return provider
     return "plain"
-
-
-def load_balancer(
-    kind: Provider | None, services: Sequence[Object] | None, groups: Iterable[str], *, simulated: bool = False
-) -> tuple[bool | None, str]:
-    """Return whether a Service of type LoadBalancer gets an address in this cluster (None: unknown), and the reason."""
-    balancers = [service for service in map(KubeService, services or ()) if service.type == "LoadBalancer"]
-    for service in balancers:
-        if address := service_address(service):
-            return True, f"Service {service.namespace}/{service.name} has {address}"
-    if simulated:
-        return True, "Services get an address on this machine"
-    if "metallb.io" in groups:
-        return True, "MetalLB is installed"
-    if kind is not None and kind in _CLOUDS:
-        return True, _CLOUDS[kind]
-    if kind is not None and kind in _WITHOUT:
-        return False, _WITHOUT[kind]
-    if balancers:
-        return False, f"Service {balancers[0].namespace}/{balancers[0].name} is waiting for an address"
-    return None, "the cluster has no Service of type LoadBalancer yet"
 
 
 def find_gateways(services: Sequence[Object], gateways: Sequence[Object] = ()) -> tuple[FoundGateway, ...]:
@@ -133,12 +94,6 @@ def _detect_gateway(service: KubeService) -> Literal["haproxy", "ambassador", "i
 def service_address(service: KubeService) -> str:
     """Return the external address or host name of a Service; empty if it has none."""
     return next(iter(balancer_addresses(service)), "")
-
-
-def find_default_class(classes: Sequence[Object]) -> KubeObject | None:
-    """Return the default StorageClass. If there are several, Kubernetes uses the newest ("Storage Classes", default)."""
-    defaults = [entry for entry in map(KubeObject, classes) if entry.annotations.get(DEFAULT_CLASS) == "true"]
-    return max(defaults, key=lambda candidate: candidate.meta.text("creationTimestamp"), default=None)
 
 
 def is_external_dns(deployment: Object) -> bool:

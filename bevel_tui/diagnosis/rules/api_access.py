@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate_cluster
+from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, describe_same_cluster
 from bevel_tui.locations import find_local_kubeconfig
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -30,6 +31,11 @@ _STATES: dict[str, tuple[str, str, str]] = {
         "AUTH-EXPIRED",
         "Cluster {name} no longer accepts the credentials from its context.",
         "Log in again with the provider's tool.",
+    ),
+    "certificate-expired": (
+        "AUTH-EXPIRED",
+        "The client certificate for cluster {name} has expired.",
+        RENEW_CERTIFICATE,
     ),
     "denied": (
         "AUTH-DENIED",
@@ -127,10 +133,11 @@ def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
     for cluster in snapshot.clusters:
         uid = cluster.access.uid
         if uid and uid in first:
-            cause = f"Clusters {first[uid]} and {cluster.cluster} are the same cluster."
-            remedy = "Use contexts for two different clusters, or list this cluster only once."
+            problem = describe_same_cluster(first[uid], cluster.cluster)
             evidence = (f"UID of namespace kube-system: {uid}",)
-            yield locate_cluster(cluster.cluster).report("CTX-SAME", cause, remedy, evidence=evidence)
+            yield locate_cluster(cluster.cluster).report(
+                problem.code, f"Clusters {problem.cause}.", problem.remedy, evidence=evidence
+            )
         elif uid:
             first[uid] = cluster.cluster
 

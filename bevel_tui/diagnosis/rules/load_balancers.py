@@ -16,10 +16,13 @@ from bevel_tui.diagnosis.object_fields import (
     identify_object,
     list_recent_events,
 )
+from bevel_tui.diagnosis.preflight.facts import read_snapshot
+from bevel_tui.diagnosis.preflight.load_balancer import INSTALL_BALANCER, explain_port_conflict, list_service_lb_pods
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.steps import ObjectRef
 
 #: seconds for which a load balancer may have no address: without events, and with errors, which are retried
 _BALANCER, _REFUSED = 120.0, 10.0
@@ -47,19 +50,18 @@ def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Ite
 
 def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, effect: str) -> Finding:
     report = partial(locate(snapshot, "Service", service).report, "SVC-LBPEND")
-    evidence = _unplaced_balancer(snapshot, service)
+    ref = ObjectRef("v1", "Service", service.name, service.namespace)
+    evidence = _list_scheduling_errors(snapshot, ref)
     if any("free ports" in reason for reason in evidence):
-        cause, remedy = _explain_port_conflict(snapshot, service)
-        return report(f"{effect}: {cause}.", remedy, command=kubectl(None, "get services -A"), evidence=evidence)
+        problem = explain_port_conflict(read_snapshot(snapshot), [port.number("port") for port in service.ports], ref)
+        command = kubectl(None, "get services -A")
+        return report(f"{effect}: {problem.cause}.", problem.remedy, command=command, evidence=evidence)
     program = find_program(snapshot, identify_object("Service", service), "balancer")
     if program and program.workloads:
         remedy = f"Check the pods and logs of {program.workloads[0]}, which creates the load balancers."
         command = kubectl(program.workloads[0].split("/")[1], "get pods")
         return report(f"{effect}: {program.described_state}.", remedy, command=command)
-    remedy = (
-        "Install a load balancer controller (such as MetalLB or minikube tunnel). "
-        "If the cloud provider runs one, check the Service's loadBalancerClass and annotations."
-    )
+    remedy = f"{INSTALL_BALANCER} If the cloud provider runs a controller, check the Service's loadBalancerClass and annotations."
     return report(f"{effect}.", remedy, command=kubectl(service.namespace, f"describe service {service.name}"))
 
 
@@ -120,47 +122,15 @@ def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> It
             yield finding.model_copy(update={"code": "SVC-LBSYNC", "severity": BY_CODE["SVC-LBSYNC"].severity})
 
 
-#: labels of the pods with which K3s serves a load balancer [k3s: pkg/cloudprovider/servicelb.go]
-_K3S = ("svccontroller.k3s.cattle.io/svcname", "svccontroller.k3s.cattle.io/svcnamespace")
-
-
-def _unplaced_balancer(snapshot: ClusterSnapshot, service: KubeService) -> list[str]:
-    """Why the pods that shall serve a load balancer in the cluster itself find no node."""
+def _list_scheduling_errors(snapshot: ClusterSnapshot, service: ObjectRef) -> list[str]:
+    """Why the pods with which ServiceLB publishes a Service find no node."""
     reasons = []
-    for pod in snapshot.of("Pod"):
-        served = tuple(pod.labels.get(key) for key in _K3S)
-        if served == (service.name, service.namespace) or pod.name.startswith(f"svclb-{service.name}-"):
-            reasons += [e.message for e in events_about(snapshot, pod, "Pod") if e.type == "Warning"]
-            scheduled = pod.condition("PodScheduled")
-            if scheduled.is_false:
-                reasons.append(scheduled.message)
+    for pod in list_service_lb_pods(read_snapshot(snapshot), service):
+        reasons += [e.message for e in events_about(snapshot, pod, "Pod") if e.type == "Warning"]
+        scheduled = pod.condition("PodScheduled")
+        if scheduled.is_false:
+            reasons.append(scheduled.message)
     return list(dict.fromkeys(reasons))
-
-
-def _explain_port_conflict(snapshot: ClusterSnapshot, service: KubeService) -> tuple[str, str]:
-    """(cause, remedy) for a cluster whose load balancer needs ports on its nodes that are in use."""
-    ports = _balancer_ports(service)
-    for other_service in snapshot.of("Service"):
-        shared = sorted(ports & _balancer_ports(other_service))
-        if other_service is service or not shared or not has_address(other_service):
-            continue
-        holder = f"{other_service.namespace}/{other_service.name}"
-        cause = f"Service {holder} uses port {', '.join(map(str, shared))} on every node"
-        if other_service.name == "traefik":
-            return cause, (
-                "The cluster has a load balancer, but the built-in Traefik is using it. If nothing else needs Traefik, start K3s with "
-                "--disable traefik. Otherwise, use different ports for one of the two Services."
-            )
-        return cause, f"Set different ports for one of the two Services, or remove {holder} if nothing needs it."
-    return (
-        "another program is using its ports on every node",
-        "Free the ports: find the Service or the pod with a hostPort that uses them. K3s starts Traefik on ports 80 and 443 unless you "
-        "specify --disable traefik.",
-    )
-
-
-def _balancer_ports(service: KubeService) -> set[int]:
-    return {port.number("port") for port in service.ports} if service.type == "LoadBalancer" else set()
 
 
 def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:

@@ -19,6 +19,13 @@ from bevel_tui.diagnosis.object_fields import (
     list_claim_names,
     list_claims,
 )
+from bevel_tui.diagnosis.preflight.facts import read_snapshot
+from bevel_tui.diagnosis.preflight.storage import (
+    advise_missing_driver,
+    check_static_volumes,
+    describe_missing_class,
+    find_default_class,
+)
 from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeObject, ObjectReference, Pod
@@ -27,7 +34,6 @@ from bevel_tui.records.text.quantities import number
 
 _CLAIM = "PersistentVolumeClaim"
 _BINDING_ERRORS = ("ProvisioningFailed", "FailedBinding")
-_DEFAULT = "storageclass.kubernetes.io/is-default-class"
 _NO_CLASS = ("no storage class is set", "storageclass.storage.k8s.io")
 #: seconds until the volume controller sets the default class
 LAG = 5.0
@@ -39,14 +45,13 @@ def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Itera
         if not needs_missing_class(snapshot, claim):
             continue
         problem = "it has no StorageClass, and the cluster has no default class"
-        step = "mark a StorageClass as the default"
         if class_name := claim.spec.text("storageClassName"):
-            problem, step = f"StorageClass {class_name} does not exist", "create the class"
+            problem = f"StorageClass {class_name} does not exist"
         waits = may_come(pending, "StorageClass", class_name, None)
         yield locate(snapshot, _CLAIM, claim).report(
             "PVC-NOSC",
             f"The claim {claim.name} cannot get a volume: {problem}.",
-            f"Set the cluster's provider or storage.provisioner in the preset, or {step}: kubectl --context CONTEXT get storageclass",
+            describe_missing_class(read_snapshot(snapshot), class_name).remedy,
             severity="warning" if waits else "error",
             evidence=(*_list_messages(snapshot, claim, *_BINDING_ERRORS), f"classes: {_list_classes(snapshot)}"),
             terminal=not waits and age(snapshot, claim.created_at) >= LAG,
@@ -70,7 +75,7 @@ def _lacks_storage_class(snapshot: ClusterSnapshot, claim: KubeObject, event_mes
     if "StorageClass" in snapshot.objects:
         if class_name is not None:
             return all(entry.name != class_name for entry in classes)
-        return not any(entry.annotations.get(_DEFAULT) == "true" for entry in classes)
+        return find_default_class(classes) is None
     # if the classes cannot be read, the controller's messages decide
     return any(error_text in message for message in event_messages for error_text in _NO_CLASS)
 
@@ -123,11 +128,24 @@ def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> 
             yield _report_lost_claim(snapshot, claim, messages)
         elif not messages:
             yield from _report_silent_driver(snapshot, claim)
+            yield from _report_missing_volume(snapshot, claim)
         elif _has_driver_error(snapshot, claim, messages):
             effect = f"No volume can be created for the claim {claim.name}"
             finding = report_message("provision", snapshot, claim, messages[-1], effect, evidence=messages[-2:])
             command = finding.command or kubectl(claim.namespace, f"describe pvc {claim.name}")
             yield finding.model_copy(update={"command": command})
+
+
+def _report_missing_volume(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[Finding]:
+    """Report PVC-PROV if a claim waits for a volume that somebody must create manually."""
+    storage_class = snapshot.find("StorageClass", None, claim.spec.text("storageClassName"))
+    is_reserved = any(_waits_for_volume(claim, volume) for volume in snapshot.of("PersistentVolume"))
+    if storage_class is None or is_reserved or age(snapshot, claim.created_at) < _PROVISIONING:
+        return
+    if problem := check_static_volumes(read_snapshot(snapshot), storage_class, 1):
+        cause = f"The claim {claim.name} cannot get a volume: {problem.cause}."
+        command = kubectl(None, "get persistentvolumes")
+        yield locate(snapshot, _CLAIM, claim).report(problem.code, cause, problem.remedy, command=command)
 
 
 def _has_driver_error(snapshot: ClusterSnapshot, claim: KubeObject, messages: list[str]) -> bool:
@@ -192,10 +210,11 @@ def _report_silent_driver(snapshot: ClusterSnapshot, claim: KubeObject) -> Itera
 def _advise_on_driver(snapshot: ClusterSnapshot, driver: str, program: AwaitedProgram | None) -> str:
     if program and program.workloads:
         return f"Check the pods and logs of {program.workloads[0]}, which creates the volumes for {driver}."
-    add_on = " (on EKS: the add-on aws-ebs-csi-driver)" if driver == "ebs.csi.aws.com" else ""
-    if add_on and find_selected(snapshot, "Node", None, {"eks.amazonaws.com/compute-type": "auto"}):
+    if driver == "ebs.csi.aws.com" and find_selected(
+        snapshot, "Node", None, {"eks.amazonaws.com/compute-type": "auto"}
+    ):
         return "EKS Auto Mode has its own driver. Use a StorageClass with the provisioner ebs.csi.eks.amazonaws.com (storage.provisioner in the preset)."
-    return f"Install the driver {driver} in the cluster{add_on}, or use a StorageClass whose driver is running (storage.class in the preset)."
+    return advise_missing_driver(driver)
 
 
 def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:

@@ -8,14 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
-from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.connections import explain_api_errors
-from bevel_tui.operations.deploy.dns.gateway_step import advise_load_balancers
 from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -39,9 +36,6 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
     changing_clusters = {step.cluster for step in steps if step.id in decisions and may_change(decisions[step.id])}
     async with hold_leases(run, changing_clusters):
         await gather_all(_record_network(run, ctx.clusters[name]) for name in sorted(changing_clusters))
-        advise = partial(advise_load_balancers, sorted(changing_clusters))
-        for notice in await evaluate(advise, proposal.running, run.clusters):
-            run.emit(notice)
         await execute_plan(run, ctx, steps)
     if run.cancel.stopping.is_set():
         skip_rest(run, Result("cancelled", "stopped"))

@@ -27,11 +27,6 @@ def creates_nodes_for_pods(nodes: Sequence[Object]) -> bool:
     )
 
 
-def is_eks_auto_mode(nodes: Sequence[Object]) -> bool:
-    """Whether EKS Auto Mode manages all of these nodes."""
-    return bool(nodes) and all(node.labels.get(_COMPUTE_TYPE) == "auto" for node in map(KubeObject, nodes))
-
-
 def can_grow(running: Running, cluster: str) -> bool:
     """Whether the cluster adds nodes by itself. That is assumed for a user who may not read that. Raises NoAnswer."""
     try:

@@ -11,6 +11,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox import imitations
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.imitations.imitation import Imitation
+from bevel_tui.sandbox.kubeconfig import KubeconfigEntry
 from bevel_tui.sandbox.workloads.shared_state import World
 
 
@@ -37,8 +38,16 @@ def parse_imitation(text: str, contexts: Sequence[str]) -> tuple[Imitation, list
     return imitation, matching_contexts
 
 
-async def apply_imitation(world: World, servers: Mapping[str, SimulatedCluster], text: str) -> None:
-    """Apply ``NAME[:CONTEXT]`` to the clusters of a running sandbox. Raises BevelError(USAGE)."""
-    imitation, contexts = parse_imitation(text, list(servers))
-    for context in contexts:
-        await imitation.apply(world, world.sites[context], servers[context])
+async def apply_imitations(
+    world: World, servers: Mapping[str, SimulatedCluster], texts: Sequence[str]
+) -> list[KubeconfigEntry]:
+    """Apply each ``NAME[:CONTEXT]`` to a running sandbox, and return the entries of its kubeconfig. Raises BevelError(USAGE)."""
+    entries = {name: server.kubeconfig_entry for name, server in servers.items()}
+    for text in dict.fromkeys(texts):
+        imitation, contexts = parse_imitation(text, list(servers))
+        for context in contexts:
+            if imitation.apply is not None:
+                await imitation.apply(world, world.sites[context], servers[context])
+            if imitation.edit_entry is not None:
+                entries[context] = imitation.edit_entry(entries[context], list(entries.values()))
+    return list(entries.values())

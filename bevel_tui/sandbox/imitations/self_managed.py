@@ -1,18 +1,92 @@
-"""Imitations of self-managed clusters that lack something that a cloud provides."""
+"""Imitations of self-managed clusters: their distributions, and what they lack compared to a cloud."""
 
 from __future__ import annotations
 
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.sandbox.apiserver.admission.defaults import DEFAULT_CLASS
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.imitations.imitation import Imitation
-from bevel_tui.sandbox.workloads.active_faults import FaultEffect
+from bevel_tui.sandbox.imitations.service_lb import ServiceLb, build_host_port_daemon
+from bevel_tui.sandbox.kubeconfig import KubeconfigEntry
+from bevel_tui.sandbox.ledger_certificates import self_signed
+from bevel_tui.sandbox.workloads.active_faults import NO_BALANCER
 from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.sandbox.workloads.volumes import NO_PROVISIONER
+from bevel_tui.sandbox.workloads.watch_cache import build_object, object_ref
+
+_WEB_PORTS = (80, 443)
 
 
 async def remove_load_balancer(world: World, site: Site, server: SimulatedCluster) -> None:
     """Leave Services of type LoadBalancer pending, without any event."""
-    world.active_faults.strike(f"no-load-balancer:{site.name}", FaultEffect("balance"), f"{site.name}/*")
+    world.active_faults.strike(f"no-load-balancer:{site.name}", NO_BALANCER, f"{site.name}/*")
+
+
+async def _run_service_lb(world: World, site: Site, server: SimulatedCluster, distribution: str, *options: str) -> None:
+    await remove_load_balancer(world, site, server)
+    metadata = {"annotations": {f"{distribution}.io/node-args": json.dumps(["server", *options])}}
+    for node in site.view.read_all("Node"):
+        await site.cluster_writer.update(node, metadata=metadata, spec={"providerID": f"{distribution}://{node.name}"})
+    site.background_tasks.start(ServiceLb(world, site).run())
+
+
+async def _wait_for_host_ports(site: Site) -> None:
+    def is_on_every_node() -> bool | None:
+        used_nodes = {pod.spec.text("nodeName") for pod in site.view.read_all("Pod", "kube-system")}
+        return all(node.name in used_nodes for node in site.view.read_all("Node")) or None
+
+    await site.view.until(["Pod"], is_on_every_node)
+
+
+async def imitate_k3s(world: World, site: Site, server: SimulatedCluster) -> None:
+    """Run ServiceLB, and publish Traefik with it. Deleting Traefik's Service has the effect of ``--disable traefik``."""
+    await _run_service_lb(world, site, server, "k3s")
+    spec = {"type": "LoadBalancer", "ports": [{"name": f"tcp-{port}", "port": port} for port in _WEB_PORTS]}
+    await site.cluster_writer.create(build_object("Service", "kube-system", "traefik", spec=spec))
+    await _wait_for_host_ports(site)
+
+
+async def imitate_rke2(world: World, site: Site, server: SimulatedCluster) -> None:
+    """Run ServiceLB, and ingress-nginx on host ports."""
+    await _run_service_lb(world, site, server, "rke2", "--enable-servicelb")
+    name, image = "rke2-ingress-nginx-controller", "rancher/nginx-ingress-controller:v1.12.1-hardened3"
+    await site.cluster_writer.create(build_host_port_daemon(name, image, _WEB_PORTS, {"app": name}))
+    await _wait_for_host_ports(site)
+
+
+async def remove_provisioner(world: World, site: Site, server: SimulatedCluster) -> None:
+    """Replace the default StorageClass with one for manually created volumes."""
+    await site.client.delete(object_ref("StorageClass", None, "standard"))
+    metadata = {"annotations": {DEFAULT_CLASS: "true"}}
+    await site.cluster_writer.create(build_object("StorageClass", None, "local", metadata, provisioner=NO_PROVISIONER))
+
+
+async def assign_ipv6_ranges(world: World, site: Site, server: SimulatedCluster) -> None:
+    """Give the nodes only IPv6 ranges for pods. The simulated pods still use IPv4 on loopback."""
+    for number, node in enumerate(site.view.read_all("Node")):
+        cidr = f"fd00:10:244:{number}::/64"
+        await site.cluster_writer.update(node, spec={"podCIDR": cidr, "podCIDRs": [cidr]})
+
+
+def point_to_first_cluster(entry: KubeconfigEntry, entries: Sequence[KubeconfigEntry]) -> KubeconfigEntry:
+    """This happens with merged kubeconfig files whose clusters have the same name."""
+    return replace(entries[0], context=entry.context)
+
+
+def expire_certificate(entry: KubeconfigEntry, entries: Sequence[KubeconfigEntry]) -> KubeconfigEntry:
+    """Replace the token with a certificate for one year that expired three days ago. The API server returns 401."""
+    return replace(entry, token="", client_certificate=self_signed("admin", age=368))
 
 
 IMITATIONS = (
+    Imitation("k3s", "a default k3s: Traefik holds ports 80 and 443 through ServiceLB", imitate_k3s),
+    Imitation("rke2", "RKE2 with ServiceLB: ingress-nginx holds ports 80 and 443 as host ports", imitate_rke2),
     Imitation("no-load-balancer", "bare metal: Services of type LoadBalancer stay pending", remove_load_balancer),
+    Imitation("no-provisioner", "the default StorageClass has no provisioner and no volumes", remove_provisioner),
+    Imitation("ipv6-only", "the nodes have only IPv6 ranges for pods", assign_ipv6_ranges),
+    Imitation("same-cluster", "the context points to the first cluster", edit_entry=point_to_first_cluster),
+    Imitation("expired-certificate", "the context's client certificate has expired", edit_entry=expire_certificate),
 )

@@ -55,6 +55,10 @@ class FaultEffect:
         return text.replace("{namespace}", str(meta.get("namespace") or ""))
 
 
+#: Services stay pending without any event
+NO_BALANCER = FaultEffect("balance")
+
+
 @dataclass(slots=True)
 class ActiveFaults:
     """The active troubles of one sandbox, by the fault that caused them."""
@@ -87,6 +91,10 @@ class ActiveFaults:
     def unannounced(self, cluster: str) -> bool:
         """Whether no controller processes the annotations of a cluster's Services."""
         return any(t.at == "announce" and fnmatch.fnmatch(cluster, target) for t, target in self.active.values())
+
+    def has_no_balancer(self, cluster: str) -> bool:
+        """Whether the sandbox's load balancer controller is turned off in a cluster."""
+        return (NO_BALANCER, f"{cluster}/*") in self.active.values()
 
     def at(self, where: At, cluster: str, obj: Object, image: str = "") -> FaultEffect | None:
         """The trouble that affects an object at this point. For a pull, the target may also match the `image`."""

@@ -159,8 +159,7 @@ class LoadBalancers(Controller):
         service = self.view.get("Service", *key)
         if service is None or service["spec"].get("type") != "LoadBalancer" or balancer_addresses(service):
             return
-        trouble = self.world.active_faults.at("balance", self.site.name, service)
-        if trouble and not trouble.reason:  # the cluster has no controller that could report anything
+        if self.world.active_faults.has_no_balancer(self.site.name):
             return
         uid = service["metadata"]["uid"]
         if uid not in self._due:
@@ -170,7 +169,7 @@ class LoadBalancers(Controller):
         if wait > 0:
             self._add_later(key, wait / self.clock.speed + 0.005)
             return
-        if trouble:
+        if trouble := self.world.active_faults.at("balance", self.site.name, service):
             self._record_event(service, "Warning", trouble.reason, trouble.words(service))
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
             return

@@ -82,6 +82,7 @@ class Simulator:
         if self._kubelet is not None:
             await self._kubelet.stop()
         await stop_tasks(*self._tasks)
+        await self.site.background_tasks.stop()
         if self._kubelets is not None:
             await self._kubelets.stop()
         await self.site.view.stop()

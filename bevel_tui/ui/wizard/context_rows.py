@@ -20,6 +20,13 @@ _STATES = {
     "dead": "- unreachable",
 }
 _STATE_STYLES = {"reachable": "green", "login": "yellow"}
+#: by the code of a problem, its text in the table and its label in the details
+_PROBLEM_LABELS = {
+    "CLUSTER-IPV6": ("IPv6 only", "Network"),
+    "PVC-NOSC": ("no storage", "Storage"),
+    "PVC-PROV": ("no storage", "Storage"),
+    "SVC-LBPEND": ("no balancer", "Load balancer"),
+}
 #: columns and their usual widths
 _COLUMNS = {
     "Use": 3,
@@ -58,12 +65,9 @@ def _find_lack(row: SurveyRow) -> str:
     """What a cluster that answers lacks for most networks."""
     if row.state != "reachable":
         return ""
-    lacks = {
-        "! lacks rights": bool(row.missing_rights),
-        "! no storage": row.storage_classes is not None and row.storage_class is None,
-        "! no balancer": row.load_balancer is False,
-    }
-    return next((text for text, applies in lacks.items() if applies), "")
+    if row.missing_rights:
+        return "! lacks rights"
+    return f"! {_PROBLEM_LABELS[row.problems[0].code][0]}" if row.problems else ""
 
 
 def _context_facts(row: SurveyRow) -> dict[str, str]:
@@ -147,11 +151,10 @@ def _list_concerns(row: SurveyRow) -> list[tuple[str, str]]:
         return [("Cause", row.cause), ("Fix", row.remedy)]
     if row.state == "login":
         return [("Log in", f"{row.cause}: press L")]
-    has_no_storage = row.storage_classes is not None and row.storage_class is None
     concerns = {
         "State": "the deployment creates this cluster on this machine" if row.is_planned else "",
-        "Storage": "no default StorageClass: choose one in the advanced settings" if has_no_storage else "",
         "Load balancer": "" if row.load_balancer else row.load_balancer_why,
+        **{_PROBLEM_LABELS[problem.code][1]: problem.cause for problem in row.problems},
         "Missing permissions": "; ".join(row.missing_rights or ()),
         "Unread": "; ".join(row.unread),
         "Same cluster as": few(row.same_as, 1),

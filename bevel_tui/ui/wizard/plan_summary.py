@@ -22,7 +22,8 @@ from bevel_tui.views.text_width import Canvas, wrap
 if TYPE_CHECKING:
     from bevel_tui.plan.footprint import Footprint
     from bevel_tui.plan.graph import Plan
-    from bevel_tui.records.survey import SurveyRow
+    from bevel_tui.records.problem import Problem
+from bevel_tui.records.survey import SurveyRow
 
 _SMALLER = "; the size is chosen in the step Options"
 
@@ -154,10 +155,9 @@ def _find_doubts(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
     if row is None or row.state != "reachable":
         yield "this cluster has not responded yet"
         return
-    if footprint.volumes and row.storage_classes is not None and row.storage_class is None:
-        yield "the cluster has no default StorageClass for these volumes"
-    if footprint.balancers and row.load_balancer is False:
-        yield f"the gateway might not get an address: {row.load_balancer_why}"
+    for problem in row.problems:
+        if _is_relevant(problem, footprint):
+            yield f"{problem.cause}. {problem.remedy}"
     if row.missing_rights:
         yield f"missing permissions: {'; '.join(row.missing_rights[:3])}"
     if row.cpu is not None and footprint.millicores > 1000 * row.cpu:
@@ -166,6 +166,12 @@ def _find_doubts(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
         yield f"the pods request {footprint.memory / 2**30:.1f} GiB of memory, but the nodes have only {row.memory / 2**30:.1f} GiB{_SMALLER}"
     if row.ready_nodes is not None and footprint.pods + footprint.jobs > 110 * row.ready_nodes:
         yield f"{footprint.pods} pods exceed the usual limit of 110 pods on each of the {row.ready_nodes} nodes"
+
+
+def _is_relevant(problem: Problem, footprint: Footprint) -> bool:
+    if problem.code == "SVC-LBPEND":
+        return bool(footprint.balancers)
+    return bool(footprint.volumes) or not problem.code.startswith("PVC-")
 
 
 def _estimate_duration(plan: Plan, *, simulated: bool) -> str:

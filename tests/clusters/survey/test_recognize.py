@@ -1,4 +1,4 @@
-"""Providers, load balancers and gateways by what clusters say of themselves."""
+"""Providers and gateways by what clusters say of themselves."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.survey import providers as recognize
+from bevel_tui.diagnosis.preflight.storage import find_default_class
 
 
 def node(provider_id: str = "", cpu: str = "2", memory: str = "4Gi", **labels: str) -> dict[str, Any]:
@@ -48,27 +49,6 @@ def service(name: str, kind: str = "LoadBalancer", ip: str | None = None, **labe
     }
 
 
-@pytest.mark.parametrize(
-    ("kind", "services", "groups", "answer", "why"),
-    [
-        ("plain", [service("web", ip="192.0.2.1")], [], True, "edge/web has 192.0.2.1"),
-        ("kind", [service("web", ip="192.0.2.1")], [], True, "has"),
-        ("kind", [], ["metallb.io"], True, "MetalLB"),
-        ("kind", [], [], False, "cloud-provider-kind"),
-        ("minikube", [], [], False, "tunnel"),
-        ("EKS", [], [], True, "AWS"),
-        ("k3s", [], [], True, "ServiceLB"),
-        ("plain", [service("web")], [], False, "is waiting"),
-        ("plain", [service("web", "ClusterIP")], [], None, "no Service of type LoadBalancer"),
-        ("OpenShift", None, [], None, "no Service of type LoadBalancer"),
-    ],
-)
-def test_load_balancers(kind: Any, services: Any, groups: list[str], answer: bool | None, why: str) -> None:
-    found, words = recognize.load_balancer(kind, services, groups)
-    assert found is answer
-    assert why in words
-
-
 def test_gateways_are_found_by_the_labels_of_their_charts() -> None:
     found = recognize.find_gateways(
         [
@@ -94,8 +74,8 @@ def test_the_newest_of_several_default_classes_counts() -> None:
         return {"metadata": {"name": name, "creationTimestamp": when, "annotations": {key: default}}}
 
     classes = [made("old", "2024"), made("new", "2025"), made("other", "2026", "false")]
-    assert recognize.find_default_class(classes).name == "new"
-    assert recognize.find_default_class(classes[2:]) is None
+    assert find_default_class(classes).name == "new"
+    assert find_default_class(classes[2:]) is None
 
 
 def test_capacity_is_what_nodes_offer() -> None:

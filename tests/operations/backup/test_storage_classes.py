@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.survey.providers import DEFAULT_CLASS
+from bevel_tui.diagnosis.preflight.storage import DEFAULT_CLASS
 from bevel_tui.operations.backup.backup_file import SavedVolume
 from bevel_tui.operations.backup.decide.decide_restored_volumes import settings_for
 from bevel_tui.records.network import Storage

@@ -18,7 +18,7 @@ import looptime
 import pytest
 
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.survey.providers import DEFAULT_CLASS
+from bevel_tui.diagnosis.preflight.storage import DEFAULT_CLASS
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.entry_points import deploy
 from bevel_tui.operations.deploy.run.event_log import Emitter
@@ -168,7 +168,7 @@ class PresetWorld(World):
     @staticmethod
     def _furnish(cluster: MemoryCluster) -> None:
         """What is in every cluster before anybody comes: a node and a way to store."""
-        node = _object(ObjectRef("v1", "Node", "node-1"))
+        node = _object(ObjectRef("v1", "Node", "node-1"), spec={"providerID": "example://node-1"})
         node["status"] = {"addresses": [{"type": "InternalIP", "address": "192.0.2.10"}]}
         cluster.put(node)
         storage = _object(ObjectRef("storage.k8s.io/v1", "StorageClass", "standard"), provisioner="example.com/disk")

@@ -5,9 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.operations.deploy.admission.first_run import find_blocking_taints, find_lacking_resource
-from bevel_tui.operations.deploy.admission.volumes import _check_class
 from bevel_tui.plan.running.capacity import is_in_cloud
-from bevel_tui.plan.running.running import ObjectList, Running
 from bevel_tui.records.objects import KubeObject, Workload
 
 SYSTEM = {"key": "CriticalAddonsOnly", "value": "true", "effect": "NoSchedule"}
@@ -55,14 +53,3 @@ def test_the_preset_or_the_nodes_name_a_cloud():
     assert is_in_cloud("aws", [make_node()])
     assert is_in_cloud("other", [make_node(providerID="gce://project/zone/node")])
     assert not is_in_cloud("other", [make_node(providerID="kind://docker/east/node")])
-
-
-def test_eks_auto_mode_is_not_sent_to_gp2():
-    answers = {
-        ObjectList("east", "v1", "Node"): (make_node(labels={"eks.amazonaws.com/compute-type": "auto"}),),
-        ObjectList("east", "storage.k8s.io/v1", "StorageClass"): (
-            {"metadata": {"name": "gp2"}, "provisioner": "kubernetes.io/aws-ebs"},
-        ),
-    }
-    _, remedy = _check_class(Running("n", answers=answers), "east", {"spec": {}})
-    assert ("gp2" in remedy, "ebs.csi.eks.amazonaws.com" in remedy) == (False, True)

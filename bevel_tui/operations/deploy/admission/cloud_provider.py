@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.survey.providers import detect_provider
+from bevel_tui.diagnosis.preflight.facts import is_eks_auto_mode
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.network.rules.load_balancers import (
     AWS_SCHEME,
@@ -23,7 +24,6 @@ from bevel_tui.network.rules.load_balancers import (
 )
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
-from bevel_tui.plan.running.capacity import is_eks_auto_mode
 from bevel_tui.plan.running.running import Forbidden, Question, Running
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.records.problem import Problem

@@ -14,6 +14,7 @@ from operator import call
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.gateways.common import exposed_endpoints
+from bevel_tui.operations.deploy.admission import preflight
 from bevel_tui.operations.deploy.admission.cloud_provider import ApiServerOf, judge_provider, read_api_server
 from bevel_tui.operations.deploy.admission.dry_run import TRIAL_NAMESPACE, DryRunsOf, try_releases
 from bevel_tui.operations.deploy.admission.first_run import judge_free_room, judge_new_releases
@@ -38,6 +39,7 @@ async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping
     releases = await list_planned_releases(proposal, tools, rendered)
     readers: Readers = {
         ApiServerOf: lambda question: read_api_server(tools.clusters[question.cluster].client),
+        preflight.GetsAddresses: lambda question: preflight.read_gets_addresses(tools.clusters[question.cluster]),
         NamespaceTrial: lambda trial: try_namespace(tools.clusters[trial.cluster].client, trial),
         PatchTrial: lambda trial: try_patch(tools.clusters[trial.cluster], trial),
         DryRunsOf: lambda question: try_releases(tools.clusters[question.cluster], question, releases),
@@ -48,18 +50,27 @@ async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping
 
 def _judge_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> list[Obstacle]:
     """`releases` are the changing ones with pods. Each rule gets those of one cluster. Raises Forbidden and NoAnswer."""
-    rules = [_judge_new_namespaces, _judge_volumes, _judge_namespaces, _judge_nodes, _judge_provider, _judge_gateway]
+    rules = [
+        preflight.judge_same_cluster,
+        preflight.judge_ip_family,
+        _judge_new_namespaces,
+        _judge_volumes,
+        preflight.judge_storage,
+        _judge_namespaces,
+        _judge_nodes,
+        _judge_provider,
+        preflight.judge_load_balancer,
+        _judge_gateway,
+    ]
     if not proposal.network.probe.admission:
-        rules = [_judge_volumes, _judge_provider, _judge_gateway]
+        rules = [preflight.judge_same_cluster, _judge_volumes, _judge_provider, _judge_gateway]
     names = [cluster.name for cluster in proposal.network.clusters if cluster.name in proposal.running.clusters]
     by_cluster = {name: [release for release in releases if release.step.cluster == name] for name in names}
     return collect_each(call, [partial(rule, proposal, name, by_cluster[name]) for rule in rules for name in names])
 
 
 def _judge_volumes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    obstacles = judge_volumes(proposal.running, cluster, [release.step for release in releases], proposal.former_steps)
-    # without the trials, volumes that no class provisions may exist for the claims
-    return [obstacle for obstacle in obstacles if proposal.network.probe.admission or obstacle.code != "PVC-NOSC"]
+    return judge_volumes(proposal.running, cluster, [release.step for release in releases], proposal.former_steps)
 
 
 def _judge_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:

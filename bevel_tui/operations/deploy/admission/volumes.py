@@ -1,4 +1,4 @@
-"""Claims that a cluster cannot give: without a StorageClass, smaller than their volumes, or larger without expansion."""
+"""Changes that existing claims cannot follow: another class, a smaller size, or a larger one without expansion."""
 
 from __future__ import annotations
 
@@ -10,7 +10,6 @@ from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.survey.providers import DEFAULT_CLASS
 from bevel_tui.clusters.volume_expansion import (
     ALLOW_EXPANSION,
     PlannedClaim,
@@ -20,7 +19,6 @@ from bevel_tui.clusters.volume_expansion import (
 )
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
-from bevel_tui.plan.running.capacity import is_eks_auto_mode
 from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each, pair_each
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
 from bevel_tui.records.objects import KubeObject, Object, Workload
@@ -29,8 +27,6 @@ from bevel_tui.records.text.quantities import quantity
 from bevel_tui.records.text.shell import kubectl, quoted
 
 _FIELDS = "`pods.volume`, `pods.database_volume` or `pods.size`"
-#: EKS Auto Mode attaches only the volumes of its own driver, although the cluster has the class gp2
-_NOT_IN_AUTO_MODE, _AUTO_MODE_DRIVER = ("kubernetes.io/aws-ebs", "ebs.csi.aws.com"), "ebs.csi.eks.amazonaws.com"
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +57,7 @@ def judge_volumes(
     `former_steps` are those of the last deployment. They stand for StatefulSets that were removed without their claims.
     """
     former = {step.id: step for step in former_steps if isinstance(step, ReleaseStep)}
-    claims = _list_claims(running, cluster, steps)
+    claims = list_planned_volumes(running, cluster, steps)
 
     def judge_claim(claim: tuple[ReleaseStep, PlannedClaim]) -> Obstacle | None:
         step, planned = claim
@@ -69,18 +65,13 @@ def judge_volumes(
         problem = _check_template(step, planned, installed) or _check_expansion(running, cluster, planned)
         return Obstacle(cluster, step.id, make_problem("PVC-RESIZE", *problem)) if problem else None
 
-    obstacles = [obstacle for obstacle in apply_to_each(judge_claim, claims) if obstacle is not None]
-    for step, planned in claims:
-        if planned.claim is None and CLUSTER_CLASS in step.patches:
-            if problem := _check_class(running, cluster, planned.template):
-                obstacles.append(Obstacle(cluster, step.id, make_problem("PVC-NOSC", *problem)))
-            break  # the first new claim stands for all
-    return obstacles
+    return [obstacle for obstacle in apply_to_each(judge_claim, claims) if obstacle is not None]
 
 
-def _list_claims(
+def list_planned_volumes(
     running: Running, cluster: str, steps: Sequence[ReleaseStep]
 ) -> list[tuple[ReleaseStep, PlannedClaim]]:
+    """Return the claims that these releases need, both new and existing ones."""
     objects = dict(pair_each(partial(running.get, cluster), (ref for step in steps for ref in list_claim_refs(step))))
     return [(step, planned) for step in steps for planned in list_planned_claims(step, objects.get)]
 
@@ -143,30 +134,3 @@ def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> t
         command = f"{start} patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}"
         remedy += f" If the storage driver can expand volumes, the cluster's administrator can instead run: {command}"
     return f"claim {planned.ref.namespace}/{planned.ref.name} cannot grow to {planned.size}: {refusal}", remedy
-
-
-def _check_class(running: Running, cluster: str, template: Object) -> tuple[str, str] | None:
-    """Return the cause and the remedy if the cluster lacks a working class for new claims."""
-    try:
-        classes = [KubeObject(obj) for obj in running.list(cluster, "storage.k8s.io/v1", "StorageClass")]
-    except Forbidden:
-        return None
-    is_auto_mode = is_eks_auto_mode(running.list_if_allowed(cluster, "v1", "Node"))
-    unusable_drivers = _NOT_IN_AUTO_MODE if is_auto_mode else ()
-    usable = {obj.name: obj for obj in classes if obj.text("provisioner") not in unusable_drivers}
-    wanted = _get_class_name(template)
-    has_default = any(obj.annotations.get(DEFAULT_CLASS) == "true" for obj in usable.values())
-    if wanted in usable or (not wanted and has_default):
-        return None
-    cause = f"the cluster has no StorageClass {wanted}" if wanted else "the cluster has no default StorageClass"
-    if len(usable) < len(classes):
-        cause += " that works with EKS Auto Mode"
-    return cause, _advise_class(sorted(usable), is_auto_mode=is_auto_mode)
-
-
-def _advise_class(names: Sequence[str], *, is_auto_mode: bool) -> str:
-    if names:
-        return f"Set `clusters[].storage.class` in the preset to one of: {', '.join(names)}."
-    if is_auto_mode:
-        return f"Create a StorageClass with the provisioner {_AUTO_MODE_DRIVER}, and name it in `clusters[].storage.class`."
-    return "Install a storage driver with a StorageClass."

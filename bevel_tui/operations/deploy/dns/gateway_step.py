@@ -3,19 +3,15 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
-from contextlib import suppress
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import convert_to_service, read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.local_networks import find_by_context
-from bevel_tui.clusters.survey.providers import describe_missing_balancer
 from bevel_tui.network.rules.load_balancers import describe_ended_tls
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running
-from bevel_tui.records.events import AddressKnown, Notice
+from bevel_tui.records.events import AddressKnown
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
@@ -121,16 +117,3 @@ def is_gateway_new(ctx: RunContext, step: Step) -> bool:
     """Whether a step gives the address or the names of a gateway that this run has installed. They are new without a wait."""
     address_step = ctx.progress.steps.get(step.address_step) if isinstance(step, DnsStep) else step
     return isinstance(address_step, AddressStep) and not ctx.progress.created.isdisjoint(address_step.needs)
-
-
-def advise_load_balancers(clusters: Iterable[str], running: Running) -> list[Notice]:
-    """Return a notice for each cluster that lacks the program that gives its gateways an address."""
-    notices = []
-    for name in clusters:
-        if running.clusters[name].is_simulated:
-            continue
-        with suppress(Forbidden, NoAnswer):  # users of one namespace may not list nodes
-            if advice := describe_missing_balancer(running.list(name, "v1", "Node")):
-                text = f"The deployment waits for the gateway's address. If the gateway has no address yet: {advice}."
-                notices.append(Notice(cluster=name, text=text))
-    return notices

@@ -1,0 +1,234 @@
+"""Checks of whether a Service of type LoadBalancer will get an address.
+
+ServiceLB, the load balancer of k3s and an option of RKE2, publishes a Service through host ports, so each port can be used
+once per node. Other load balancers have addresses of their own, and do not conflict with an ingress controller's host ports.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, replace
+
+from bevel_tui.diagnosis.preflight.facts import ClusterFacts, list_node_addresses
+from bevel_tui.reachability.gateway_addresses import is_private
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.problem import Problem
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.survey import Provider
+
+CODE = "SVC-LBPEND"
+#: the ports of a gateway, for a check that has no plan yet
+WEB_PORTS = (80, 443)
+USE_NODE_PORTS = (
+    "set `gateway_service: NodePort` and `gateway_address: ADDRESS` for this cluster in the preset, and forward the ports "
+    "that `bevel-tui plan` lists"
+)
+INSTALL_BALANCER = f"Install a load balancer controller, such as MetalLB. Or {USE_NODE_PORTS}."
+
+_CONTROLLER_PODS = r"load-?balancer|metallb|kube-vip|openelb|purelb|loxilb"
+_CONTROLLER_GROUPS = {"metallb.io": "MetalLB", "purelb.io": "PureLB", "network.kubesphere.io": "OpenELB"}
+_CLOUDS: Mapping[Provider, str] = {"EKS": "AWS", "AKS": "Azure", "GKE": "Google Cloud", "DOKS": "DigitalOcean"}
+_LOCAL_REMEDIES: Mapping[Provider, str] = {
+    "kind": "Run cloud-provider-kind, or use `bevel-tui deploy --local`.",
+    "minikube": "Keep `minikube tunnel` running, or enable the metallb addon.",
+}
+#: schemes of a node's providerID that come without load balancers. Any other belongs to a cloud's controller
+_SELF_MANAGED = ("", "k3s", "rke2", "kind", "talos", "vsphere", "proxmox", "metal3")
+
+#: labels of ServiceLB's pods, and of the nodes to which it is limited [k3s: pkg/cloudprovider/servicelb.go]
+_SERVICE_NAME = "svccontroller.k3s.cattle.io/svcname"
+_SERVICE_NAMESPACE = "svccontroller.k3s.cattle.io/svcnamespace"
+_ENABLED = "svccontroller.k3s.cattle.io/enablelb"
+_TOLERATED_TAINTS = ("node-role.kubernetes.io/", "CriticalAddonsOnly", "node.kubernetes.io/")
+#: annotations of a node with the options of its k3s or RKE2, as a JSON list
+_K3S_OPTIONS, _RKE2_OPTIONS = "k3s.io/node-args", "rke2.io/node-args"
+#: how to remove the ingress controller that a distribution installs, by the name of its Service or DaemonSet
+_BUNDLED_INGRESSES = {
+    "kube-system/traefik": "If nothing needs Traefik, start k3s with `--disable traefik`.",
+    "kube-system/rke2-traefik": "If nothing needs Traefik, start RKE2 with `--ingress-controller none`.",
+    "kube-system/rke2-ingress-nginx-controller": (
+        "If nothing needs ingress-nginx, start RKE2 with `--disable rke2-ingress-nginx`."
+    ),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class BalancerSupport:
+    """Whether a new Service gets an address (None: unknown), and why. `problem` is set if it does not."""
+
+    is_available: bool | None
+    reason: str
+    problem: Problem | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class _PortHolder:
+    """A Service or workload that uses some of the wanted ports. `name` includes the namespace."""
+
+    kind: str
+    name: str
+    ports: frozenset[int]
+    node: str = ""
+
+
+def check_load_balancer(
+    facts: ClusterFacts, ports: Collection[int] = WEB_PORTS, service: ObjectRef | None = None
+) -> BalancerSupport:
+    """Tell whether a Service with these ports gets an address. `service` is that Service, which may exist already."""
+    if facts.provider in _CLOUDS:
+        return BalancerSupport(True, f"{_CLOUDS[facts.provider]} provides load balancers")
+    sign = _find_sign_of_controller(facts)
+    if sign is None and _has_service_lb(facts):
+        return _check_service_lb(facts, ports, service)
+    if sign is not None:
+        return BalancerSupport(True, sign)
+    if facts.gets_addresses:
+        return BalancerSupport(True, "Services get an address on this machine")
+    if facts.provider in _LOCAL_REMEDIES:
+        return _warn(f"{facts.provider} has no load balancer by default", _LOCAL_REMEDIES[facts.provider])
+    if not facts.nodes or not facts.is_readable("Service") or not is_self_managed(facts):
+        return BalancerSupport(None, "no Service of type LoadBalancer shows whether the cluster has a load balancer")
+    return _warn("the cluster shows no sign of a load balancer, so the gateway may get no address", INSTALL_BALANCER)
+
+
+def _warn(cause: str, remedy: str) -> BalancerSupport:
+    return BalancerSupport(False, cause, Problem(cause, remedy, code=CODE, severity="warning"))
+
+
+def is_self_managed(facts: ClusterFacts) -> bool:
+    """Whether nothing shows that a cloud manages the cluster or its nodes."""
+    schemes = {node.spec.text("providerID").partition(":")[0] for node in facts.nodes}
+    return facts.provider not in _CLOUDS and schemes.issubset(_SELF_MANAGED)
+
+
+def has_private_addresses(facts: ClusterFacts) -> bool:
+    """Whether a self-managed cluster has only private addresses, so that other sites reach it through NAT."""
+    if facts.gets_addresses or not is_self_managed(facts):
+        return False
+    addresses = [address for service in facts.balancers for address in balancer_addresses(service)]
+    addresses = addresses or [address for node in facts.nodes for address in list_node_addresses(node)]
+    return bool(addresses) and all(map(is_private, addresses))
+
+
+def _find_sign_of_controller(facts: ClusterFacts) -> str | None:
+    """Return what shows a load balancer other than ServiceLB, which publishes the addresses of nodes."""
+    node_addresses = {address for node in facts.nodes for address in list_node_addresses(node)}
+    for service in facts.balancers:
+        addresses = balancer_addresses(service) if service.balancer_entries else ()
+        is_on_nodes = node_addresses.issuperset(addresses) or not facts.nodes
+        if addresses and not (is_on_nodes and _has_service_lb(facts)):
+            return f"Service {service.namespace}/{service.name} has {addresses[0]}"
+    for group, name in _CONTROLLER_GROUPS.items():
+        if group in facts.api_groups:
+            return f"{name} is installed"
+    for pod in facts.pods:
+        # as a static pod, kube-vip usually serves only the control plane
+        if re.search(_CONTROLLER_PODS, pod.name) and not _is_service_lb_pod(pod) and pod.owner.kind != "Node":
+            return f"pod {pod.namespace}/{pod.name} seems to be a load balancer controller"
+    return None
+
+
+def _is_service_lb_pod(pod: Pod) -> bool:
+    return _SERVICE_NAME in pod.labels
+
+
+def _list_options(facts: ClusterFacts, annotation: str) -> list[str]:
+    """The words in the options of all k3s or RKE2 servers. Agents have no options for ServiceLB."""
+    options = (re.findall(r"[\w-]+", node.annotations.get(annotation, "")) for node in facts.nodes)
+    return [word for words in options if words[:1] == ["server"] for word in words]
+
+
+def _shows_service_lb(facts: ClusterFacts) -> bool:
+    k3s_options = _list_options(facts, _K3S_OPTIONS)
+    if k3s_options and "servicelb" not in k3s_options:  # it is only named to disable it
+        return True
+    rke2_options = " ".join(_list_options(facts, _RKE2_OPTIONS))
+    return bool(re.search(r"--enable-servicelb(?! false)", rke2_options)) or any(map(_is_service_lb_pod, facts.pods))
+
+
+def _has_service_lb(facts: ClusterFacts) -> bool:
+    """A k3s has ServiceLB unless its options say otherwise."""
+    return _shows_service_lb(facts) or (facts.provider == "k3s" and not _list_options(facts, _K3S_OPTIONS))
+
+
+def _check_service_lb(facts: ClusterFacts, ports: Collection[int], service: ObjectRef | None) -> BalancerSupport:
+    holders = list(_list_port_holders(facts, ports, service))
+    placed_nodes = {holder.node for holder in holders if holder.node}
+    nodes = _list_service_lb_nodes(facts)
+    if not holders or (placed_nodes and nodes - placed_nodes):
+        return BalancerSupport(True, "ServiceLB publishes Services on the nodes")
+    may_have_other_balancer = "cilium.io" in facts.api_groups or not is_self_managed(facts)
+    is_certain = bool(nodes and placed_nodes) and _shows_service_lb(facts) and not may_have_other_balancer
+    problem = replace(_describe_holder(holders[0]), severity="error" if is_certain else "warning")
+    return BalancerSupport(False, problem.cause, problem)
+
+
+def _list_service_lb_nodes(facts: ClusterFacts) -> set[str]:
+    """The nodes on which ServiceLB can run its pods."""
+    labelled_nodes = [node for node in facts.nodes if node.labels.get(_ENABLED) == "true"]
+    return {node.name for node in labelled_nodes or facts.nodes if not _repels_service_lb(node)}
+
+
+def _repels_service_lb(node: KubeObject) -> bool:
+    taints = [taint for taint in node.spec.parts("taints") if taint.text("effect") != "PreferNoSchedule"]
+    return any(not taint.text("key").startswith(_TOLERATED_TAINTS) for taint in taints)
+
+
+def _list_port_holders(facts: ClusterFacts, ports: Collection[int], service: ObjectRef | None) -> Iterator[_PortHolder]:
+    """Yield the pods that hold the ports, and then the Services, which still show a conflict if pods cannot be read."""
+    own_name = f"{service.namespace}/{service.name}" if service else ""
+    for pod in facts.pods:
+        holder = _identify_holder(pod, _list_host_ports(pod).intersection(ports))
+        if holder.ports and holder.node and holder.name != own_name:
+            yield holder
+    for other in facts.balancers:
+        name = f"{other.namespace}/{other.name}"
+        held_ports = frozenset(port.number("port") for port in other.ports if port.text("protocol") in ("", "TCP"))
+        if name != own_name and other.balancer_entries and not held_ports.isdisjoint(ports):
+            yield _PortHolder("Service", name, held_ports.intersection(ports))
+
+
+def _list_host_ports(pod: Pod) -> frozenset[int]:
+    """The API server also fills in `hostPort` for pods on the host's network."""
+    ports = [port for container in pod.pod_spec.containers for port in container.parts("ports")]
+    return frozenset(port.number("hostPort") for port in ports if port.text("protocol") in ("", "TCP"))
+
+
+def _identify_holder(pod: Pod, ports: frozenset[int]) -> _PortHolder:
+    node = pod.pod_spec.node_name
+    if _is_service_lb_pod(pod):
+        namespace = pod.labels.get(_SERVICE_NAMESPACE, pod.namespace)
+        return _PortHolder("Service", f"{namespace}/{pod.labels[_SERVICE_NAME]}", ports, node)
+    if pod.owner.kind == "DaemonSet":
+        return _PortHolder("DaemonSet", f"{pod.namespace}/{pod.owner.name}", ports, node)
+    return _PortHolder("Pod", f"{pod.namespace}/{pod.name}", ports, node)
+
+
+def _describe_holder(holder: _PortHolder) -> Problem:
+    ports = f"{'ports' if len(holder.ports) > 1 else 'port'} {', '.join(map(str, sorted(holder.ports)))}"
+    cause = f"{holder.kind} {holder.name} uses {ports} on every node, so ServiceLB cannot publish the gateway"
+    removal = _BUNDLED_INGRESSES.get(holder.name, f"If nothing needs {holder.name}, remove it.")
+    return Problem(cause, f"{removal} Otherwise, {USE_NODE_PORTS}.", code=CODE)
+
+
+def explain_port_conflict(facts: ClusterFacts, ports: Collection[int], service: ObjectRef) -> Problem:
+    """Return the problem of a Service whose ServiceLB pods are known to find no node with free ports."""
+    if holder := next(_list_port_holders(facts, ports, service), None):
+        return _describe_holder(holder)
+    remedy = (
+        "Remove the Service or the pod with a hostPort that uses them. k3s starts Traefik on ports 80 and 443 unless you "
+        f"specify `--disable traefik`. Otherwise, {USE_NODE_PORTS}."
+    )
+    return Problem("another program is using its ports on every node", remedy, code=CODE)
+
+
+def list_service_lb_pods(facts: ClusterFacts, service: ObjectRef) -> list[Pod]:
+    """Return the pods with which ServiceLB publishes a Service."""
+    return [
+        pod
+        for pod in facts.pods
+        if (pod.labels.get(_SERVICE_NAMESPACE), pod.labels.get(_SERVICE_NAME)) == (service.namespace, service.name)
+        or pod.name.startswith(f"svclb-{service.name}-")
+    ]

@@ -1,0 +1,148 @@
+"""Applies the checks of `diagnosis.preflight` to what a deployment is about to create. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from functools import partial
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.local_networks import find_by_context
+from bevel_tui.clusters.survey.providers import detect_provider
+from bevel_tui.diagnosis.preflight.access import describe_same_cluster
+from bevel_tui.diagnosis.preflight.facts import KINDS, ClusterFacts, list_node_addresses
+from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
+from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer
+from bevel_tui.diagnosis.preflight.storage import check_storage
+from bevel_tui.operations.deploy.admission.cloud_provider import ApiServer, ApiServerOf
+from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
+from bevel_tui.operations.deploy.admission.volumes import list_planned_volumes
+from bevel_tui.plan.chart_manifests import find_behaviour, manifests
+from bevel_tui.plan.decide.decision import will_change
+from bevel_tui.plan.decide.obstacle import Obstacle
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, Question, Running
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.volumes import CLUSTER_CLASS
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.objects import KubeObject, KubeService, Object
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.shell import in_context
+
+
+@dataclass(frozen=True, slots=True)
+class GetsAddresses(Question[bool]):
+    """Whether bevel-tui itself gives addresses to the load balancers of a cluster."""
+
+    cluster: str
+
+
+async def read_gets_addresses(access: ConnectedCluster) -> bool:
+    """Answer `GetsAddresses`."""
+    if access.simulation is not None:
+        return access.simulation.load_balancer
+    return find_by_context(access.context) is not None
+
+
+def _list_if_readable(running: Running, cluster: str, kind: str) -> Sequence[Object] | None:
+    try:
+        return running.list(cluster, KINDS[kind], kind)
+    except (Forbidden, NoAnswer):  # a deployment does not need these lists, which can be large
+        return None
+
+
+def _read_server(running: Running, cluster: str) -> ApiServer:
+    with suppress(Forbidden):
+        return running.answer(ApiServerOf(cluster))
+    return ApiServer()
+
+
+def _read_objects(running: Running, cluster: str) -> ClusterFacts:
+    return ClusterFacts(partial(_list_if_readable, running, cluster))
+
+
+def judge_same_cluster(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    """Report a cluster that the preset has listed before. A run that changes both would wait for its own Lease."""
+    running = proposal.running
+    uid = running.identities.get(cluster)
+    twins = [each.name for each in proposal.network.clusters if uid and running.identities.get(each.name) == uid]
+    if not twins or twins[0] == cluster:
+        return []
+    changing_steps = {step.cluster: step.id for step in proposal.plan.steps if will_change(step, proposal.decisions)}
+    step = changing_steps.get(cluster) or changing_steps.get(twins[0])
+    if step is None:
+        return []
+    is_certain = {cluster, twins[0]} <= changing_steps.keys() and _has_same_machines(running, twins[0], cluster)
+    return [Obstacle(cluster, step, describe_same_cluster(twins[0], cluster, is_certain=is_certain))]
+
+
+def _has_same_machines(running: Running, *clusters: str) -> bool:
+    """Clusters that were cloned from one disk image or etcd snapshot share their UID, but not their machines."""
+    first, second = ({_identify_machine(node) for node in _read_objects(running, name).nodes} for name in clusters)
+    if first and second:
+        return not first.isdisjoint(second)
+    first_url, second_url = (_read_server(running, name).url for name in clusters)
+    return bool(first_url) and first_url == second_url
+
+
+def _identify_machine(node: KubeObject) -> tuple[str, ...]:
+    return node.uid, node.status.text("nodeInfo", "bootID"), *list_node_addresses(node)
+
+
+def judge_ip_family(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    """Warn about an IPv6-only cluster that gets new releases."""
+    step = next((release.step for release in releases if release.is_new), None)
+    if step is None:
+        return []
+    problem = check_ip_family(_read_objects(proposal.running, cluster))
+    return [Obstacle(cluster, step.id, problem)] if problem else []
+
+
+def judge_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    """Report new claims that would get no volume. The first one stands for all, because they share their class."""
+    running = proposal.running
+    volumes = list_planned_volumes(running, cluster, [release.step for release in releases])
+    new_claims = [
+        (step, planned) for step, planned in volumes if planned.claim is None and CLUSTER_CLASS in step.patches
+    ]
+    if not new_claims:
+        return []
+    step, planned = new_claims[0]
+    class_name = KubeObject(planned.template).spec.value("storageClassName")
+    problem = check_storage(_read_objects(running, cluster), class_name, len(new_claims))
+    if problem is None:
+        return []
+    remedy = in_context(problem.remedy, running.clusters[cluster].context)
+    return [Obstacle(cluster, step.id, replace(problem, remedy=remedy))]
+
+
+def judge_load_balancer(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    """Report a gateway of ours whose Service has no address yet, and may not get one."""
+    running = proposal.running
+    obstacles = []
+    for step, service in _list_planned_balancers(proposal, cluster):
+        ref = ObjectRef("v1", "Service", service.name, step.namespace)
+        try:
+            if balancer_addresses(running.view(cluster, ref)):
+                continue
+        except Forbidden:
+            continue
+        server, facts = _read_server(running, cluster), _read_objects(running, cluster)
+        facts = replace(
+            facts,
+            provider=detect_provider(server.version, server.url, facts.nodes, server.groups),
+            api_groups=server.groups,
+            gets_addresses=running.answer(GetsAddresses(cluster)),
+        )
+        if problem := check_load_balancer(facts, [port.number("port") for port in service.ports], ref).problem:
+            obstacles.append(Obstacle(cluster, step.id, problem))
+    return obstacles
+
+
+def _list_planned_balancers(proposal: Proposal, cluster: str) -> Iterator[tuple[ReleaseStep, KubeService]]:
+    for step in select_releases(proposal.plan.steps):
+        is_gateway = step.cluster == cluster and step.managed and step.origin == "gateways"
+        if is_gateway and find_behaviour(step.chart) is not None:
+            services = [KubeService(obj) for obj in manifests(step) if obj["kind"] == "Service"]
+            yield from ((step, service) for service in services if service.type == "LoadBalancer")
