@@ -37,9 +37,11 @@ from bevel_tui.operations.backup.volume_pod import (
     run_volume_pod,
 )
 from bevel_tui.operations.connections import open_reachable_clusters
+from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.running.node_roles import find_endorser
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
@@ -216,13 +218,15 @@ async def _prepare_organization(
 @asynccontextmanager
 async def _create_temporary_pull_secret(settings: _SaveSettings, step: SecretStep) -> AsyncIterator[None]:
     client = settings.clusters[step.cluster].client
+    # the preset's references have its content, so deleting it again loses nothing
+    permit = loss_gate.issue_permit([Effect(action="delete-data", steps=(step.id,))])
     secret = build_pull_secret(settings.network, step)
     is_created = await create_missing(client, secret)
     try:
         yield
     finally:
         if is_created:
-            with suppress(ApiError):  # it is the Secret that the next deployment would create
+            with suppress(ApiError), permit.use(step.id, client.context, step.namespace):
                 await client.delete(KubeObject(secret).ref)
 
 

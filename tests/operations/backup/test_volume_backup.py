@@ -16,6 +16,7 @@ import pytest_asyncio
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.operations.backup import volume_pod, volume_snapshots
 from bevel_tui.operations.backup.backup_file import Backup
@@ -171,6 +172,31 @@ async def test_orderers_are_stopped_in_turn_with_the_leader_last(running: Runnin
     await ended(watching)
     assert max(away) == 1
     assert [line.partition(":")[0] for line in said if "stopping" in line] == ["orderer2", "orderer1", "orderer3"]
+
+
+async def scale(client: KubeClient, name: str, replicas: int) -> None:
+    await client.patch(ObjectRef("apps/v1", "StatefulSet", name, SPACE), {"spec": {"replicas": replicas}})
+    async for _, found in client.watch("apps/v1", "StatefulSet", SPACE, fields=f"metadata.name={name}"):
+        if found and found["status"].get("readyReplicas", 0) == replicas:
+            return
+
+
+async def test_stopped_orderer_is_saved_and_the_quorum_keeps_running(
+    running: RunningSandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(node_stops, "PATIENCE", 0.0)
+    stopped = ObjectRef("apps/v1", "StatefulSet", "fabric-orderernode-orderer2", SPACE)
+    async with await KubeClient.connect(CONTEXT, str(running.kubeconfig)) as client:
+        await scale(client, stopped.name, 0)
+        try:
+            backup, said = await save(running, tmp_path, "orderer2")
+            assert [volume.name for volume in backup.volumes] == [f"datadir-{stopped.name}-0"]
+            assert said == ["orderer2: copying its volumes; it stays stopped"]
+            assert (await client.get(stopped))["spec"]["replicas"] == 0
+            with pytest.raises(BevelError, match="needs a quorum of 2 of 3 orderers"):
+                await save(running, tmp_path / "second", "orderer1")
+        finally:
+            await scale(client, stopped.name, 1)
 
 
 async def test_backup_waits_until_a_peer_reports_its_start(
