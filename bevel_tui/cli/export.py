@@ -108,9 +108,19 @@ def _refuse_adopted_organizations(network: Network) -> None:
 def _keep_versions(network: Network, form: str) -> Network:
     """Resolve a preset without `defaults` as a running network, because the files may replace those of an earlier export."""
     from bevel_tui.network.defaults import assume_running
+    from bevel_tui.platforms.common.service_names import is_naming_omitted
+    from bevel_tui.platforms.registry import platform
     from bevel_tui.records.network import BEVEL_DEFAULTS, CURRENT_DEFAULTS
 
-    if network.defaults is None and form not in (ALERT_RULES, "network-yaml"):
+    has_releases = form not in (ALERT_RULES, "network-yaml")
+    locate_names = platform(network.platform.type).locate_service_names
+    if has_releases and is_naming_omitted(network) and any(locate_names(network, org) for org in network.organizations):
+        click.echo(
+            "note: the export keeps names that end in cluster.local, because the network may be running with them. "
+            "For a new network, or one that was deployed with short names, set `platform.service_names: short`.",
+            err=True,
+        )
+    if network.defaults is None and has_releases:
         click.echo(
             f"note: the export keeps the versions, pods and volumes of {BEVEL_DEFAULTS}, because the network may be running. "
             f"For a new network, add `defaults: {CURRENT_DEFAULTS}` to the preset.",

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Container
 
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.service_names import keep_full_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import BEVEL_DEFAULTS, CURRENT_DEFAULTS
 
@@ -80,10 +81,11 @@ def is_resolved(network: Network) -> bool:
 
 
 def assume_running(network: Network) -> Network:
-    """Return the network as an earlier version has deployed it, unless it states `defaults`.
+    """Return the network as an earlier version has deployed it, unless it states `defaults` or `service_names`.
 
     This is the meaning of a record, and the safe one if nobody knows whether the network runs.
     """
     if network.defaults is None and network.earlier_settings is not None:
         network = network.model_copy(update={"platform": network.earlier_settings})
+    network = keep_full_names(network)
     return resolve_defaults(network.model_copy(update={"defaults": network.defaults or BEVEL_DEFAULTS}))

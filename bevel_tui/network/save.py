@@ -11,6 +11,7 @@ import yaml
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.common import service_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import BEVEL_DEFAULTS
 from bevel_tui.records.text.strict_yaml_parser import scalar
@@ -65,10 +66,10 @@ def dump(network: Network, *, schema: str | None = None) -> str:
 
 def dump_record(network: Network) -> str:
     """The text of a deployed network, for `load.parse_stored`. Earlier versions can read it if they could deploy it."""
-    resolved = resolve_defaults(network)
-    if resolved.has_current_defaults:
-        return dump(resolved)
-    return dump(resolved).replace(f"\ndefaults: {BEVEL_DEFAULTS}\n", "\n", 1)
+    text = dump(resolve_defaults(network))
+    for implied_line in (f"defaults: {BEVEL_DEFAULTS}", f"  {service_names.SETTING}: full"):
+        text = text.replace(f"\n{implied_line}\n", "\n", 1)
+    return text
 
 
 def dump_with_comments(network: Network) -> str:

@@ -15,6 +15,7 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import Ports, identify_release, name_account, namespace_of, place_release
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
@@ -112,7 +113,7 @@ class NetworkPlanner(ABC):
         `backend` is a Service and its port. `published` is the host and port outside the cluster, if there is one.
         """
         service, inner_port = f"{backend[0]}.{namespace_of(self.network, organization)}", backend[1]
-        host, port = published or (f"{service}.svc.cluster.local", inner_port)
+        host, port = published or (f"{service}.{choose_service_suffix(self.network)}", inner_port)
         return Endpoint(
             id=f"{self.id(organization, release)}/{what}",
             cluster=organization.cluster,

@@ -28,6 +28,8 @@ TAKEN_OVER = "bevel-tui.dev/taken-over"
 CLOSED = "bevel-tui.dev/closed"
 #: on the Helm record of a release that was planned with the current defaults; the value is their year
 DEFAULTS = "bevel-tui.dev/defaults"
+#: on a release record: its network addresses Services without the cluster domain
+SHORT_NAMES = "bevel-tui.dev/short-names"
 #: on what the commands for contracts create in an organization's namespace, which no step of a plan knows
 FOR_CONTRACTS = "bevel-tui.dev/for-contracts"
 #: annotation on a CustomResourceDefinition that is being deleted: time of the last change that triggers the API server

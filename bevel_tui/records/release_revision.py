@@ -13,6 +13,7 @@ from bevel_tui.records.labels import (
     ENV_STAMP,
     NETWORK,
     PATCHED,
+    SHORT_NAMES,
     TAKEN_OVER,
     read_stored_revisions,
 )
@@ -40,6 +41,7 @@ class Record:
     is_closed: bool = False
     #: it was planned with `defaults: 2026`
     has_current_defaults: bool = False
+    has_short_names: bool = False
     has_chart_label: bool = False
     patched_digest: str | None = None
     env_stamp: str | None = None
@@ -76,6 +78,7 @@ def _read_record(secret: KubeObject) -> Record:
         taken_over=TAKEN_OVER in labels,
         is_closed=CLOSED in labels,
         has_current_defaults=DEFAULTS in labels,
+        has_short_names=SHORT_NAMES in labels,
         has_chart_label=CHART in labels,
         patched_digest=labels.get(PATCHED),
         env_stamp=labels.get(ENV_STAMP),

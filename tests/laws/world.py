@@ -34,8 +34,9 @@ from bevel_tui.plan.running.running import (
     Releases,
     Running,
 )
+from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.records.errors import Code
-from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, network_labels
+from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, SHORT_NAMES, network_labels
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import group_revisions
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
@@ -156,6 +157,7 @@ class World:
             labels = {"owner": "helm", "name": step.release, "version": "1", "status": "deployed"}
             labels |= {NETWORK: proposal.shared.owner(step, name), DEFAULTS: "2026"}
             labels |= {CLOSED: "true"} if step.is_closed else {}
+            labels |= {SHORT_NAMES: "true"} if has_short_names(proposal.network) else {}
             objects[_record_of(step)] = _make(_record_of(step), labels, values=step.values)
             data = [(product.ref, (*product.keys, *product.private)) for product in step.produces]
             for item in step.expects:

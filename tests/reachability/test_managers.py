@@ -41,7 +41,7 @@ def make_report(cluster: str, **known: tuple[str, ...] | None) -> PodReport:
     """What a pod of this cluster logs. None: the manager does not answer."""
     lines = []
     for organization, others in known.items():
-        host = f"tessera-member-{organization}-0.{organization}-quo.svc.cluster.local"
+        host = f"tessera-member-{organization}-0.{organization}-quo.svc"
         keys = ",".join(KEYS[other] for other in (organization, *(others or ())))
         told = "-" if others is None else f"own={KEYS[organization]},;known={keys},"
         lines.append(f"{MARK} health {host} 9080 10.0.0.1 {told}")

@@ -11,6 +11,7 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
+from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -118,7 +119,7 @@ def find_service(cluster: ClusterSnapshot, host: str, place: str | None) -> Kube
     """The Service with this DNS name, address or pod."""
     if host[0].isdigit():
         return _index_services(cluster).get(host)
-    parts = host.removesuffix(".").removesuffix(".cluster.local").removesuffix(".svc").split(".")
+    parts = strip_service_suffix(host).split(".")
     named_service = cluster.find("Service", parts[1] if len(parts) > 1 else place, parts[0])
     return named_service or cluster.find("Service", parts[-1], parts[-2:][0])  # the name of a pod comes first
 
@@ -163,8 +164,8 @@ def _describe_service(complaint: Complaint, service: KubeService, host: str, por
 
 def _describe_unknown_host(complaint: Complaint, host: str, port: int) -> Remedy | None:
     """A host that is no Service. Short names are only valid inside the cluster."""
-    is_inside = host.endswith((".svc", ".cluster.local")) or "." not in host
-    parts = host.removesuffix(".cluster.local").removesuffix(".svc").split(".")
+    is_inside = "svc" in host.split(".")[1:] or host.endswith(".cluster.local") or "." not in host
+    parts = strip_service_suffix(host).removesuffix(".cluster.local").split(".")
     place = parts[-1] if len(parts) > 1 else complaint.finding.namespace
     if is_inside:
         if not complaint.cluster.covers(place):

@@ -36,6 +36,7 @@ from bevel_tui.diagnosis.rules.stalled_containers import OVERDUE
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -227,7 +228,7 @@ def _blamed_objects(snapshot: ClusterSnapshot, pod: Pod, code: str, target: str 
 def list_objects_behind(snapshot: ClusterSnapshot, pod: Pod, host: str) -> Iterator[str]:
     """Yield the keys of a host that a pod names, and of the Service to which it leads."""
     yield f"Host//{host}"
-    parts = host.removesuffix(".cluster.local").removesuffix(".svc").split(".")
+    parts = strip_service_suffix(host).split(".")
     service_namespace = parts[1] if len(parts) == 2 else pod.namespace
     if len(parts) <= 2 and snapshot.find("Service", service_namespace, parts[0]) is not None:
         yield f"Service/{service_namespace}/{parts[0]}"

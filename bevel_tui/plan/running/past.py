@@ -22,6 +22,7 @@ from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
+from bevel_tui.platforms.common.service_names import is_naming_omitted, keep_full_names
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -97,7 +98,22 @@ def resolve_recorded(network: Network, past: PermanentFacts | None, running: Run
     """Return the network with the defaults of its past, or of a first deployment that did not reach the genesis."""
     if past is not None:
         return resolve_defaults(network, past.deployed, past.founding)
-    return resolve_defaults(network, stored_records.find_applied_network(network.name, running.records.values()))
+    applied = stored_records.find_applied_network(network.name, running.records.values())
+    return resolve_defaults(network if applied else _keep_installed_names(network, running), applied)
+
+
+def _keep_installed_names(network: Network, running: Running) -> Network:
+    """Return a network without records with full names if it has releases that were not installed with short ones."""
+    if not is_naming_omitted(network):
+        return network
+    try:
+        newest = list_newest_revisions(network, running)
+    except Forbidden:  # the review of permissions reports it
+        return network
+    planned = {(org.name, release.name) for org in network.organizations for release in releases(network, org)}
+    installed = [revision for name in newest for revision in newest[name] if (name, revision.release) in planned]
+    has_full_names = bool(installed) and not any(revision.has_short_names for revision in installed)
+    return keep_full_names(network) if has_full_names else network
 
 
 def list_other_pasts(running: Running, cluster: str) -> list[PermanentFacts]:
@@ -173,7 +189,7 @@ def presume_defaults(network: Network, running: Running) -> Network:
     """Return a running network without records, resolved with the defaults that Helm's records show."""
     newest = list_newest_revisions(network, running).values()
     is_current = any(revision.has_current_defaults for revisions in newest for revision in revisions)
-    return resolve_defaults(network) if is_current else assume_running(network)
+    return resolve_defaults(_keep_installed_names(network, running)) if is_current else assume_running(network)
 
 
 def presume_exposure(past: Past, running: Running) -> Past:

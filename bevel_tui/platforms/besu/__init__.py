@@ -53,7 +53,7 @@ PLATFORM = describe_platform(
     kept_settings=("block_period", "empty_block_period", "gas_limit"),
     # checks and restarts wait for a block, so an idle chain still makes one every ten seconds
     proposed_settings={"block_period": 2, "empty_block_period": 10},
-    settings_not_asked=("accounts",),
+    settings_not_asked=("accounts", "service_names"),
     roles=BesuRoles,
     roles_field="besu",
     roles_description="The organization's nodes in a Besu network.",

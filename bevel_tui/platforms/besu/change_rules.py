@@ -12,6 +12,7 @@ from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
 from bevel_tui.platforms.common.membership import Member
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.service_names import refuse_other_names
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version
 from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
@@ -32,6 +33,8 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     yield from _find_stopped_leavers(past, wanted)
     yield from _find_allowlist_change(past, wanted)
     yield from _find_size_limit(past, wanted)
+    if wanted.gateway.type == "none":
+        yield from refuse_other_names(past.deployed, wanted, "the enodes of the running nodes contain these names")
     old_tag, new_tag = read_settings(past.deployed).version, read_settings(wanted).version
     # a version that no node starts with is refused by the rules for all Ethereum ledgers
     if old_tag != new_tag and find_refusal(wanted) is None and (reason := _find_version_obstacle(past, wanted)):

@@ -33,6 +33,7 @@ from bevel_tui.platforms.common.organizations import (
     place_handoff,
     place_release,
 )
+from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period
@@ -123,7 +124,7 @@ class _AdmissionRound:
         if self.network.gateway.type != "none":
             return f"{node.name}.{domain_of(self.network, organization)}"
         name = full_name(node.chart, node.name)
-        return f"{name}-0.{name}.{namespace_of(self.network, organization)}.svc.cluster.local"
+        return f"{name}-0.{name}.{namespace_of(self.network, organization)}.{choose_service_suffix(self.network)}"
 
     def _list_needs(self, organization: Organization) -> tuple[str, ...]:
         """With the allowlist, a node has no peers before it is admitted, so the round for all nodes cannot wait for it."""

@@ -20,6 +20,7 @@ from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import Ports, founder, is_joining
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import HIGHEST_GAS_LIMIT, Besu
@@ -95,6 +96,7 @@ class _BesuPlanner(EthereumPlanner):
             table.CHANGED_RULES: bool(read_history(self.past).changes),
             table.CHANGED_GAS_LIMIT: read_history(self.past).has_gas_target,
             table.CURRENT_DEFAULTS: self.network.has_current_defaults,
+            table.SHORT_NAMES: has_short_names(self.network),
         }
 
     def node(self, organization: Organization, release: NamedRelease, needs: tuple[str, ...]) -> ReleaseStep:

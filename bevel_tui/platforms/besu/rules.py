@@ -9,6 +9,7 @@ from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.besu import versions
 from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.common.naming import NamedRelease, PortMap
+from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START, format_version
 from bevel_tui.platforms.common.versions.version_facts import read_current
@@ -72,7 +73,7 @@ def list_addresses(network: Network, organization: Organization, node: NamedRele
         yield f"besu-node-{node.name}.{namespace}:30303?discport=0"
     if network.gateway.type == "none":
         name = full_name("besu-node", node.name)
-        yield f"{name}-0.{name}.{namespace}.svc.cluster.local:30303?discport=0"
+        yield f"{name}-0.{name}.{namespace}.{choose_service_suffix(network)}:30303?discport=0"
     else:
         domain = organizations.domain_of(network, organization) or ""
         yield f"{node.name}.{domain}:{ports[organization.cluster, namespace, node.name]}?discport=0"

@@ -64,7 +64,7 @@ def list_working_forks(version: Version | None, consensus: str) -> list[str]:
 
 
 def choose_new_settings(network: Network) -> dict[str, object]:
-    """The newest version that has the network's features, and the newest fork that its version has."""
+    """The newest version that has the network's features, the newest fork that its version has, and short names."""
     besu = read_settings(network)
     choices = (besu.consensus, besu.transaction_manager)
     limits = [limit for limit in version_facts.read_limits("besu") if limit.only_with in choices]
@@ -73,7 +73,7 @@ def choose_new_settings(network: Network) -> dict[str, object]:
     version = (parse_version(besu.version) if "version" in besu.model_fields_set else None) or parse_version(newest)
     # private transactions were not tried with later forks
     fork = FORKS[0] if besu.transaction_manager == "tessera" else list_working_forks(version, besu.consensus)[-1]
-    return {"version": newest, "evm_version": fork}
+    return {"version": newest, "evm_version": fork, "service_names": "short"}
 
 
 def list_patches(network: Network, founding: Network, *, has_tessera: bool) -> tuple[str, ...]:

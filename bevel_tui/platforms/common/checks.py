@@ -59,7 +59,7 @@ def with_health(endpoints: Iterable[Endpoint]) -> list[Endpoint]:
 def health_address(endpoint: Endpoint) -> tuple[str, int]:
     """The host and port at which a pod requests the health of such an endpoint."""
     service, _, port = str(endpoint.health).rpartition(":")
-    return f"{service}.svc.cluster.local", int(port)
+    return f"{service}.svc", int(port)
 
 
 class HealthChecks(Protocol):

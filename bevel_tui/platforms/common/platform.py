@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.naming import PlatformNaming, import_once
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.records.fields import Model
 from bevel_tui.records.gateways.facts import GATEWAYS
-from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, PlatformSettings
+from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, Organization, PlatformSettings
 
 if TYPE_CHECKING:
     from types import ModuleType
@@ -50,6 +50,11 @@ if TYPE_CHECKING:
 def share(total: int, index: int, count: int) -> int:
     """An equal part of `total` for one of `count` organizations, but at least one. The first ones get the remainder."""
     return max(1, total // count + (1 if index < total % count else 0))
+
+
+def _locate_service_names(network: Network, organization: Organization) -> str:
+    """Behind a gateway, nodes use their public names."""
+    return "the addresses of the nodes" if network.gateway.type == "none" else ""
 
 
 class DerivedConfigMaps(NamedTuple):
@@ -117,6 +122,8 @@ class Platform(PlatformNaming):
     nodes_by_address: bool = False
     """Whether nodes find each other by a fixed IPv4 address (and by node ports without a gateway) instead of DNS
     names."""
+    locate_service_names: Callable[[Network, Organization], str] = _locate_service_names
+    """What permanently contains the DNS names of an organization's Services, as a plural noun. Empty if nothing does."""
     vault_ca: bool = False
     """Whether the charts can give pods the CA certificate of the Vault server."""
     volumes: Mapping[str, Sequence[VolumeSize]] = field(default_factory=dict)

@@ -6,6 +6,7 @@ from typing import Annotated, Literal, get_args
 
 from pydantic import Field
 
+from bevel_tui.platforms.common.service_names import ServiceNames
 from bevel_tui.platforms.common.versions.image_tags import ImageTag
 from bevel_tui.records.fields import Model, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
@@ -74,6 +75,7 @@ class Besu(PlatformSettings):
     account_password: SecretRef | None = Field(
         None, description="Password for the nodes' accounts and for Tessera's keys. Default: random passwords."
     )
+    service_names: ServiceNames = "full"
 
     def choose_probe_image(self, network: Network) -> str | None:
         """The image of the Jobs. It lacks openssl, which only the checks of Tessera's certificates need."""

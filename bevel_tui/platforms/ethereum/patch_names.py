@@ -11,6 +11,7 @@ PEER_RETRY = "besu-peer-retry"
 PATIENT_LIVENESS, STARTUP_PROBE = "besu-patient-liveness", "besu-startup-probe"
 SAVED_POOL, JAVA_BASE64 = "besu-saved-pool", "besu-java-base64"
 PEER_NAMES = "besu-peer-names"
+SHORT_ENODE = "besu-short-enode"
 ALL_VALIDATORS = "besu-all-validators"
 CHAIN_RULES, GAS_TARGET = "besu-chain-rules", "besu-gas-target"
 #: the patch, and the variable that its script sets

@@ -17,6 +17,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, founder, is_joining, namespace_of, place_handoff
 from bevel_tui.platforms.common.passwords import plan_passwords
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
+from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
 from bevel_tui.platforms.ethereum import monitoring, passwords
@@ -144,7 +145,7 @@ class EthereumPlanner(NetworkPlanner):
     def suffix(self, organization: Organization) -> str:
         """global.proxy.externalUrlSuffix: the domain behind a gateway, or else the cluster's own."""
         domain = domain_of(self.network, organization)
-        return domain if self.exposed and domain is not None else "svc.cluster.local"
+        return domain if self.exposed and domain is not None else choose_service_suffix(self.network)
 
     def tls_release(self, organization: Organization) -> str | None:
         """The only release of a namespace that can have tls.enabled, because its objects have fixed names.

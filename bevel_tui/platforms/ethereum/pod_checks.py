@@ -28,7 +28,7 @@ _ANSWER = re.compile(r"own=(?P<own>\w+);peers=(?P<peers>[\w,]*)")
 
 def _list_closed_nodes(endpoints: Iterable[Endpoint]) -> list[tuple[Endpoint, str]]:
     """The endpoints with a port for administration, and the host of that port."""
-    return [(e, f"{e.administration.rpartition(':')[0]}.svc.cluster.local") for e in endpoints if e.administration]
+    return [(e, f"{e.administration.rpartition(':')[0]}.svc") for e in endpoints if e.administration]
 
 
 def _read_peers(report: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tuple[Endpoint, str, list[str]]]:

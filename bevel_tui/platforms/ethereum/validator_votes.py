@@ -106,8 +106,8 @@ def plan_vote(
     node = f"{kind}-node"
     placement = shared_chart_values.placement_values(network)
 
-    def build_values(port: int) -> dict[str, object]:
-        urls = [f"http://{full_name(node, voter)}.{namespace}.svc.cluster.local:{port}" for voter in voters]
+    def build_values(port: int, suffix: str = "") -> dict[str, object]:
+        urls = [f"http://{full_name(node, voter)}.{namespace}{suffix}:{port}" for voter in voters]
         return {
             **({"global": {"placement": placement}} if placement else {}),
             # the Job's name, which is the chart's by default, so a second release would conflict with it
@@ -120,17 +120,19 @@ def plan_vote(
             },
         }
 
+    ports = (ADMINISTRATION_PORT, HTTP_PORT) if organization.is_closed else (HTTP_PORT,)
     step = ReleaseStep(
         **place_release(network, organization, name),
         needs=needs,
         chart=chart,
         chart_version=VERSION,
-        values=build_values(ADMINISTRATION_PORT if organization.is_closed else HTTP_PORT),
+        values=build_values(ports[0]),
         patches=select_patches(table.VOTE_ROWS, {table.BESU: kind == "besu", table.PLACED: bool(placement)}),
         lane=f"{organization.cluster}/{namespace}/{kind}-votes",
     )
-    # a vote from before the closing is not repeated
-    earlier = (EarlierForm(build_values(HTTP_PORT), step.patches),) if organization.is_closed else ()
+    # a vote from before the closing is not repeated, and neither is one that used the voters' full names
+    earlier_values = [*map(build_values, ports[1:]), *(build_values(port, ".svc.cluster.local") for port in ports)]
+    earlier = tuple(EarlierForm(values, step.patches) for values in earlier_values)
     return release_steps.finish_step(step, manifests(step), behaviours[chart], earlier=earlier)
 
 

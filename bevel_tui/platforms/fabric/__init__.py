@@ -14,7 +14,7 @@ from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
-    from bevel_tui.records.network import Network
+    from bevel_tui.records.network import Network, Organization
 
 
 def _genesis_objects(network: Network) -> Sequence[str]:
@@ -27,6 +27,14 @@ def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Se
     from bevel_tui.platforms.fabric.endorsers import list_services
 
     return list_services(network, nodes)
+
+
+def _locate_service_names(network: Network, organization: Organization) -> str:
+    """Nodes always address each other without the cluster domain."""
+    from bevel_tui.platforms.fabric.names import chaincodes, is_served_in_cluster
+
+    served = filter(is_served_in_cluster, chaincodes(network))
+    return "the chaincode packages" if any(organization.name in each.organizations for each in served) else ""
 
 
 PLATFORM = Platform(
@@ -49,8 +57,9 @@ PLATFORM = Platform(
     vault_ca=True,
     list_services=_list_services,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
-    settings_not_asked=("channels", "chaincodes"),
-    new_settings=lambda network: {"version": read_current("fabric")},
+    settings_not_asked=("channels", "chaincodes", "service_names"),
+    new_settings=lambda network: {"version": read_current("fabric"), "service_names": "short"},
+    locate_service_names=_locate_service_names,
     proposed_settings={"channels": {"batch": {"timeout": "500ms", "max_messages": 500}}},
     subjects=True,
     profiles_as_yaml=True,

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
+from bevel_tui.platforms.common.service_names import refuse_other_names
 from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
@@ -28,10 +29,12 @@ from bevel_tui.platforms.fabric.history import (
 )
 from bevel_tui.platforms.fabric.images import read_version
 from bevel_tui.platforms.fabric.names import (
+    chaincodes,
     channels,
     fabric_roles,
     find_msp_id,
     has_system_channel,
+    is_served_in_cluster,
     list_stated_ids,
     read_state_database,
 )
@@ -57,6 +60,10 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     yield from check_version(past, wanted)
     yield from check_state_database(past, wanted)
     yield from _check_msp_ids(past, facts, wanted)
+    if any(map(is_served_in_cluster, chaincodes(past.deployed))):
+        yield from refuse_other_names(
+            past.deployed, wanted, "the IDs of the approved chaincode packages depend on these names"
+        )
     yield from _check_orderer_counts(past, facts, wanted)
     for channel in channels(wanted):
         if channel.name in facts.participants:

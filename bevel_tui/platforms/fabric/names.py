@@ -200,6 +200,11 @@ def chaincodes(network: Network) -> tuple[Chaincode, ...]:
     return tuple(_complete_chaincode(network, chaincode) for chaincode in network.platform.chaincodes)
 
 
+def is_served_in_cluster(chaincode: Chaincode) -> bool:
+    """Whether the package of one of `chaincodes` contains the name of the Service that bevel-tui creates for it."""
+    return chaincode.external is not None and not chaincode.external.address
+
+
 def _complete_chaincode(network: Network, chaincode: Chaincode) -> Chaincode:
     participants = {channel.name: channel.participants for channel in channels(network)}
     names = chaincode.channels or (chaincode.channel or next(iter(participants)),)

@@ -9,6 +9,7 @@ from typing import Annotated, Literal
 
 from pydantic import BeforeValidator, Field, PrivateAttr, field_validator, model_validator
 
+from bevel_tui.platforms.common.service_names import ServiceNames
 from bevel_tui.platforms.fabric import images
 from bevel_tui.records.fields import Model, Name, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
@@ -309,6 +310,7 @@ class Fabric(PlatformSettings):
         max_length=50,
     )
     chaincodes: tuple[Chaincode, ...] = Field((), description="Chaincodes to install.", max_length=50)
+    service_names: ServiceNames = "full"
 
     @field_validator("version")
     @classmethod

@@ -37,6 +37,7 @@ PLATFORM = Platform(
     namespace_suffix="ns",
     job_images=_list_job_images,
     nodes_by_address=True,
+    locate_service_names=lambda network, organization: "",
     genesis_objects=lambda network: ("ptg",),
     derived_secrets=_derive_secret,
     listed_roles=frozenset({"steward"}),

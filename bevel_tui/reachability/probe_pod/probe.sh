@@ -2,7 +2,10 @@
 say() { printf '%s %s\n' 'MARK' "$*"; }
 have() { command -v "$1" >/dev/null 2>&1; }
 t="${PROBE_TIMEOUT:-5}"
+# musl and busybox skip the search list for a name with enough dots, so a Service's name gets the cluster domain here
+services=$(sed -n 's/^search.* \(svc[.][^ ]*\).*/\1/p' /etc/resolv.conf 2>/dev/null)
 resolve() {
+  case "$1" in *.svc) set -- "${1%.svc}.${services:-svc}" ;; esac
   if have getent; then getent ahosts "$1" | cut -d ' ' -f 1
   else nslookup "$1" 2>/dev/null | sed -n '/^Name:/,$s/^Address[^:]*: *\([0-9a-fA-F.:]*\).*/\1/p'
   fi | sort -u

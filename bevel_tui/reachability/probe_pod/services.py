@@ -12,6 +12,7 @@ from typing import NamedTuple
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, TIMED_OUT, HostQuestion, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus
+from bevel_tui.records.kubernetes.cluster_dns import DEFAULT_DOMAIN
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl
 
@@ -81,6 +82,8 @@ def _judge_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) ->
         remedy = (
             f"Allow connections from pods in namespace {report.namespace} to the Service, or test from another pod."
         )
+    elif _lacks_full_name(report, endpoint):
+        remedy = f"Check that the Service exists, and that CoreDNS serves the cluster domain {DEFAULT_DOMAIN}, which this network needs."
     elif verdict.status == "failed":
         remedy = "Check whether the pods behind the Service are ready, and read their logs."
     space = endpoint.service.partition(":")[0].partition(".")[2]
@@ -89,6 +92,11 @@ def _judge_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) ->
         status=verdict.status, summary=verdict.summary, code=verdict.code, remedy=remedy, evidence=verdict.evidence,
         vantage=report.cluster, command=f"{kubectl(report.context, space)} get pods,endpointslices" if remedy else None,
     )  # fmt: skip
+
+
+def _lacks_full_name(report: PodReport, endpoint: Endpoint) -> bool:
+    is_unresolved = report.probe_log is not None and not report.probe_log.names.get(endpoint.host)
+    return is_unresolved and endpoint.host.endswith(f".{DEFAULT_DOMAIN}")
 
 
 def _read_answers(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:

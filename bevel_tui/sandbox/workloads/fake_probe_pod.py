@@ -18,7 +18,7 @@ from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HostQuestion
 from bevel_tui.records.objects import Object, Pod
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, in_cluster
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, in_cluster, is_service_name
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.tasks import gather_or_stop
 
@@ -50,7 +50,7 @@ async def _answer_question(world: World, site: Site, question: HostQuestion, pat
     for kind, port in question.tries:
         for address in addresses:
             failure = faults.path(f"{address}:{port}")
-            if kind == "health" or host.endswith(".svc.cluster.local"):
+            if kind == "health" or is_service_name(site, host):
                 label, result = _check_service(world, site, host, port, kind, failure)
             else:
                 if failure == "timeout":
@@ -76,7 +76,7 @@ def _describe_certificate(der: bytes | None) -> str:
 def _resolve_host(world: World, site: Site, host: str) -> list[str]:
     """The addresses that the cluster's resolver returns for a host: those of the cluster's own Service, or those in
     the zones."""
-    if not host.endswith(".svc.cluster.local"):
+    if not is_service_name(site, host):
         return sorted(world.names.addresses(host))
     name, namespace, *_ = host.split(".")
     service = site.view.read("Service", namespace, name)

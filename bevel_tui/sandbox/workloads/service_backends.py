@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 
+from bevel_tui.records.kubernetes.cluster_dns import COREDNS, DEFAULT_DOMAIN, list_cluster_domains, strip_service_suffix
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
@@ -86,7 +87,7 @@ def _with_certificate(
 
 def split_service(host: str, namespace: str) -> tuple[str, str, str | None]:
     """Split an in-cluster name into service, namespace and pod (``pod.service.namespace.svc.cluster.local``)."""
-    labels = host.removesuffix(".").removesuffix(".cluster.local").removesuffix(".svc").split(".")
+    labels = strip_service_suffix(host).split(".")
     if len(labels) == 1:
         return labels[0], namespace, None
     if len(labels) == 2:
@@ -94,12 +95,22 @@ def split_service(host: str, namespace: str) -> tuple[str, str, str | None]:
     return labels[-2], labels[-1], labels[0]
 
 
+def is_service_name(site: Site, host: str) -> bool:
+    """Whether the cluster's resolver takes a name for that of a Service or its pod, with the pod's search list."""
+    corefile = site.view.read("ConfigMap", COREDNS.namespace, COREDNS.name).data.get("Corefile", "")
+    domains = list_cluster_domains(corefile) or [DEFAULT_DOMAIN]
+    if host.removesuffix(".").endswith((".svc", *(f".svc.{domain}" for domain in domains))):
+        return True
+    return host.count(".") == 1 and site.view.get("Namespace", None, host.partition(".")[2]) is not None
+
+
 def in_cluster(world: World, site: Site, host: str, port: int, namespace: str = "default") -> Component | None:
     """The component behind an in-cluster name. None for other names. Raises Unreachable."""
-    local = host.removesuffix(".").endswith((".svc", ".svc.cluster.local"))
-    service, service_namespace, pod = split_service(host, namespace)
-    if not local and (pod is not None or site.view.get("Namespace", None, service_namespace) is None):
+    if not is_service_name(site, host if "." in host else f"{host}.{namespace}"):
+        if host.removesuffix(".").endswith(f".{DEFAULT_DOMAIN}"):
+            raise Unreachable("no such host")
         return None
+    service, service_namespace, pod = split_service(host, namespace)
     if pod is None:
         return component_behind(world, site, service_namespace, service, port)
     pod_object = site.view.get("Pod", service_namespace, pod)

@@ -41,7 +41,8 @@ def test_every_scalar_setting_of_every_platform_is_asked() -> None:
         paths = {f.path for f in asked(platform)}
         node = next(n for n in schema.at(("platform",)) if n["properties"]["type"]["const"] == platform)
         for name in node["properties"]:
-            if name not in ("channels", "chaincodes", "cordapps", "accounts"):
+            # a new network always gets short names
+            if name not in ("channels", "chaincodes", "cordapps", "accounts", "service_names"):
                 assert ("platform", name) in paths, (platform, name)
 
 

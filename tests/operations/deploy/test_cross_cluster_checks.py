@@ -232,7 +232,7 @@ async def test_final_task_is_skipped_with_the_tasks_before_it() -> None:
     assert (results["last"].outcome, results["last"].reason) == ("skipped", "needs worse")
 
 
-HOST, ADDRESS, NODE = "rpc.east.example.com", "192.0.2.1", "node-0.alpha.svc.cluster.local"
+HOST, ADDRESS, NODE = "rpc.east.example.com", "192.0.2.1", "node-0.alpha.svc"
 
 
 def probe_log(word: str = "open", peers: int = 1) -> ProbeLog:

@@ -19,7 +19,7 @@ NODE = Endpoint(
     protocol="tcp", probe="tcp", service="node-0-rc-p2p.oem-subs:30333", health="node-0.oem-subs:9933",
 )  # fmt: skip
 BESU = replace(NODE, id="east/besu/p2p", health=None)
-HOST = "node-0.oem-subs.svc.cluster.local"
+HOST = "node-0.oem-subs.svc"
 
 
 def make_report(*answers: str) -> PodReport:

@@ -15,6 +15,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.cluster_domain import refuse_restore_to_other_domain
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.running.placement import Site
 from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
@@ -65,6 +66,7 @@ def decide_restore(backup: Backup, allowed: Collection[str], running: Running) -
     if missing or outdated:
         effects += _compare_records(backup, running, restore)
         effects += _find_running_twins(backup, running, restore)
+        _check_cluster_domain(backup, running)
     return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed), tuple(outdated))
 
 
@@ -127,6 +129,14 @@ def find_former_nodes(backup: Backup, running: Running) -> FormerNodes:
         if names := tuple(stateful_set.name for stateful_set in sets if stateful_set.ready_replicas):
             return FormerNodes(identity, namespace, names, kubeconfig)
     return FormerNodes()
+
+
+def _check_cluster_domain(backup: Backup, running: Running) -> None:
+    try:
+        network = read_deployed_network(backup)
+    except BevelError:  # the next deployment checks its own preset
+        return
+    refuse_restore_to_other_domain(network, running, backup.cluster)
 
 
 def _read_saved_records(backup: Backup) -> StoredHistory:

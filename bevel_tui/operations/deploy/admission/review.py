@@ -24,6 +24,7 @@ from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelea
 from bevel_tui.operations.deploy.admission.quotas import judge_quotas
 from bevel_tui.operations.deploy.admission.volumes import PatchTrial, judge_volumes, try_patch
 from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.plan.decide.cluster_domain import judge_cluster_domain
 from bevel_tui.plan.decide.decision import list_unsettled
 from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
@@ -64,6 +65,7 @@ def _judge_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> 
     ]
     if not proposal.network.probe.admission:
         rules = [preflight.judge_same_cluster, _judge_volumes, _judge_provider, _judge_gateway]
+    rules.append(_judge_domain)
     names = [cluster.name for cluster in proposal.network.clusters if cluster.name in proposal.running.clusters]
     by_cluster = {name: [release for release in releases if release.step.cluster == name] for name in names}
     return collect_each(call, [partial(rule, proposal, name, by_cluster[name]) for rule in rules for name in names])
@@ -77,6 +79,10 @@ def _judge_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRel
     obstacles = judge_new_releases(proposal.running, proposal.network, releases)
     lacks_nodes = any(obstacle.code.startswith("POD-SCHED-") for obstacle in obstacles)
     return obstacles if lacks_nodes else obstacles + judge_free_room(proposal.running, releases)
+
+
+def _judge_domain(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    return judge_cluster_domain(proposal, cluster, [release.step for release in releases])
 
 
 def _judge_provider(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:

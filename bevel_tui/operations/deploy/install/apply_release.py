@@ -28,6 +28,7 @@ from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_si
 from bevel_tui.plan.decide.steps.release_digests import LENGTH, release_digest
 from bevel_tui.plan.decide.steps.secret_variables import add_stamp, stamp_secret
 from bevel_tui.plan.running.release_records import KEPT
+from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import LogLine, ReleaseApplied
 from bevel_tui.records.findings import Finding
@@ -40,6 +41,7 @@ from bevel_tui.records.labels import (
     NETWORK,
     PATCHED,
     REVISION_PREFIX,
+    SHORT_NAMES,
     TAKEN_OVER,
 )
 from bevel_tui.records.network import CURRENT_DEFAULTS
@@ -169,6 +171,8 @@ async def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision,
         labels[CLOSED] = "true"
     if step.has_current_defaults:
         labels[DEFAULTS] = str(CURRENT_DEFAULTS)
+    if step.organization and has_short_names(ctx.proposal.network):
+        labels[SHORT_NAMES] = "true"
     return labels
 
 

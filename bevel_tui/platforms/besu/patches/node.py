@@ -26,6 +26,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     PEERS_VARIABLE,
     SAVED_POOL,
     SETTINGS_CHECKSUM,
+    SHORT_ENODE,
     STARTUP_PROBE,
     STOP_SIGNAL,
 )
@@ -157,6 +158,16 @@ def publish_unready_addresses(tree: Tree) -> Tree:
     """
     service, field = "templates/node-service.yaml", r"\g<0>  publishNotReadyAddresses: true\n"
     return replace_in(tree, service, r"^  type: ClusterIP\n", field, what="the type of the Service")
+
+
+@define_patch(SHORT_ENODE, "besu-node")
+def shorten_enode(tree: Tree) -> Tree:
+    """Omit the cluster domain from the enode of a node without a gateway, so that it resolves in any cluster.
+
+    The name keeps ``.svc``, because Java rejects a host whose last label starts with a digit, as a namespace may.
+    [besu-node/templates/_helpers.tpl]
+    """
+    return _replace_if_found(tree, "templates/_helpers.tpl", r"\.svc\.cluster\.local\b", ".svc")
 
 
 @define_patch(allowlist.PEER_FILTER, "besu-node")

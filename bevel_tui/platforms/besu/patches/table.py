@@ -10,6 +10,7 @@ from bevel_tui.records.patches import Row
 
 ALLOWLIST, CURRENT_DEFAULTS, ADDITIONS = "allowlist", "current defaults", "additions to the genesis"
 CHANGED_RULES, CHANGED_GAS_LIMIT = "changed rules", "changed gas limit"
+SHORT_NAMES = "short names"
 _FOR_VERSIONS = (versions.CURRENT_OPTIONS, versions.NO_PRIVACY_APIS, versions.FOREST, versions.LEGACY_ENCODING)
 
 GENESIS_ROWS: tuple[Row, ...] = (
@@ -31,4 +32,5 @@ NODE_ROWS: tuple[Row, ...] = (
     (containers.UNREADY_ADDRESSES, CURRENT_DEFAULTS),
     (patch_names.CHAIN_RULES, CHANGED_RULES),
     (patch_names.GAS_TARGET, CHANGED_GAS_LIMIT),
+    (patch_names.SHORT_ENODE, INTERNAL, SHORT_NAMES),
 )

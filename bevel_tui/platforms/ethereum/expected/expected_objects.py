@@ -19,6 +19,7 @@ from bevel_tui.platforms.common.ledger_manifests import (
 )
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.platforms.ethereum.patch_names import SHORT_ENODE
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT, NO_RPC_ROUTES, RPC_PROXY, TOKEN_PORT, TOKEN_PROXY
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartFile
@@ -75,7 +76,8 @@ def enode_address(chart: Chart) -> str:
     if chart.proxy == "ambassador":
         return f"{chart.release}.{chart.suffix}:{chart.value('global.proxy.p2p', 15010)}"
     name = whole_name(chart.step.chart, chart.release)
-    return f"{name}-0.{name}.{chart.namespace}.svc.cluster.local:30303"
+    suffix = "svc" if SHORT_ENODE in chart.step.patches else "svc.cluster.local"
+    return f"{name}-0.{name}.{chart.namespace}.{suffix}:30303"
 
 
 def tessera_url(chart: Chart) -> str:

@@ -26,6 +26,7 @@ from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
+from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, invoke_arguments, list_admin_msp_items
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
@@ -269,7 +270,9 @@ class Chaincodes(FabricView):
 
     def package(self, organization: Organization, chaincode: Chaincode) -> Package:
         """The package with the server's address, for the peers of an organization."""
-        cluster_address = f"cc-{chaincode.name}.{self.namespace(organization)}.svc.cluster.local:7052"
+        cluster_address = (
+            f"cc-{chaincode.name}.{self.namespace(organization)}.{choose_service_suffix(self.network)}:7052"
+        )
         address = (chaincode.external and chaincode.external.address) or cluster_address
         return make_external_package(chaincode.name, chaincode.version, address, tuple(chaincode.indexes.items()))
 

@@ -10,6 +10,7 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.numbers import as_digits
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of, place_handoff, place_release
+from bevel_tui.platforms.common.service_names import choose_service_suffix, has_short_names
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS
@@ -315,13 +316,16 @@ class FabricView:
         name, namespace = "ca" if release.role == "ca" else release.name, self.namespace(organization)
         label = f"{name}-{what}" if what in ("ops", "proxy") else name
         public_host, public_port = f"{label}.{namespace}.{self.suffix(organization)}", 80 if what == "ops" else 443
+        inner_host = f"{name}.{namespace}"
+        if not has_short_names(self.network):  # certificates have both forms, but not the one that ends in `svc`
+            inner_host += f".{choose_service_suffix(self.network)}"
         return Endpoint(
             id=f"{self.step_id(organization, release.name)}/{what}",
             cluster=organization.cluster,
             organization=organization.name,
             release=release.name,
             exposed=self.exposed,
-            host=public_host if self.exposed else f"{name}.{namespace}.svc.cluster.local",
+            host=public_host if self.exposed else inner_host,
             port=public_port if self.exposed else port,
             service=f"{name}.{namespace}:{port}",
             **fields,

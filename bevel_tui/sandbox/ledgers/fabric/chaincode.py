@@ -344,7 +344,7 @@ def find_launch_problem(world: World, name: str, definition: SimulatedDefinition
 def _find_server_problem(world: World, package: InstalledPackage) -> str:
     """Empty if the peers reach the chaincode's server, and if it serves the installed package."""
     host, _, port = str(package.address).partition(":")
-    if not host.endswith(".svc.cluster.local"):
+    if "svc" not in host.split("."):
         return ""  # a server that nobody simulates
     namespace = host.split(".")[1]
     # the name is resolved in the cluster of the organization's peer

@@ -1,0 +1,87 @@
+"""Networks whose names end in ``cluster.local``, in a cluster that has another domain. Their nodes would not find each other."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
+from bevel_tui.platforms.common.service_names import SETTING, has_short_names
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.cluster_dns import COREDNS, DEFAULT_DOMAIN, list_cluster_domains
+from bevel_tui.records.network import Network
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
+
+#: RKE2 has its own name. k3s and AKS import further rules from coredns-custom, and a node-local cache can rewrite names
+_DNS_CONFIG_MAPS = (COREDNS.name, "rke2-coredns-rke2-coredns", "coredns-custom", "node-local-dns")
+#: also matches the domain in a regular expression of the plugin `rewrite`
+_DEFAULT_DOMAIN = re.compile(r"cluster\W+local")
+
+_CODE = "POD-RESOLVE"
+_SERVE_BOTH = (
+    f"Make CoreDNS serve both domains: add `{DEFAULT_DOMAIN}` to the line `kubernetes` of its Corefile, "
+    "which is in a ConfigMap in the namespace kube-system."
+)
+_USE_SHORT_NAMES = f"Set `platform.{SETTING}: short` in the preset."
+
+
+def find_other_domain(running: Running, cluster: str) -> str | None:
+    """Return a cluster's domain if its DNS does not serve ``cluster.local``. None if it does, or if that is unknown."""
+    refs = [ObjectRef("v1", "ConfigMap", name, COREDNS.namespace) for name in _DNS_CONFIG_MAPS]
+    try:
+        config_maps = apply_to_each(lambda ref: KubeObject(running.get(cluster, ref)), refs)
+    except Forbidden:
+        return None
+    configuration = "\n".join(text for config_map in config_maps for text in config_map.data.values())
+    if _DEFAULT_DOMAIN.search(re.sub(r"#.*", "", configuration)):
+        return None
+    return next(iter(list_cluster_domains(configuration)), None)
+
+
+def judge_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[ReleaseStep]) -> list[Obstacle]:
+    """Return the obstacle for the changing releases of a cluster, if their names would not resolve there."""
+    network = proposal.network
+    releases = [step for step in changing if step.organization]
+    stored_in = _find_stored_names(network, cluster)
+    hosts = (endpoint.host for step in releases for endpoint in step.endpoints)
+    is_affected = bool(stored_in) or any(host.endswith(f".{DEFAULT_DOMAIN}") for host in hosts)
+    domain = find_other_domain(proposal.running, cluster) if releases and is_affected else None
+    if domain is None:
+        return []
+    former = proposal.former_state
+    was_stored = former is not None and bool(_find_stored_names(former.deployed, cluster))
+    can_change = hasattr(network.platform, SETTING) and not was_stored
+    cause = _describe_mismatch(domain, stored_in or "the endpoints of this network")
+    # nodes that already run with these names may resolve them in a way that the Corefile does not show
+    is_certain = bool(stored_in) and not (was_stored and proposal.was_deployed)
+    problem = make_problem(_CODE, cause, _USE_SHORT_NAMES if can_change else _SERVE_BOTH, is_certain=is_certain)
+    return [Obstacle(cluster, releases[0].id, problem)]
+
+
+def refuse_restore_to_other_domain(network: Network, running: Running, cluster: str) -> None:
+    """Raise BevelError(NOT_ADMITTED) if the nodes of a deployed network could not work in the target cluster."""
+    stored_in = _find_stored_names(network, cluster)
+    if stored_in and (domain := find_other_domain(running, cluster)):
+        raise BevelError(
+            Code.NOT_ADMITTED,
+            f"Network {network.name} cannot run in this cluster. Nothing was restored.",
+            details=(f"{_describe_mismatch(domain, stored_in)} [{_CODE}]",),
+            remedy=_SERVE_BOTH,
+        )
+
+
+def _find_stored_names(network: Network, cluster: str) -> str:
+    """Return where the organizations of a cluster store names that end in ``cluster.local``. Empty if they have none."""
+    if has_short_names(network):
+        return ""
+    locate_names = platform(network.platform.type).locate_service_names
+    places = (locate_names(network, member) for member in network.organizations if member.cluster == cluster)
+    return next(filter(None, places), "")
+
+
+def _describe_mismatch(domain: str, stored_in: str) -> str:
+    return f"the cluster domain is {domain}, but {stored_in} contain names that end in {DEFAULT_DOMAIN}"

@@ -1,0 +1,56 @@
+"""The names by which nodes address Services in their own cluster.
+
+Bevel's charts assume the cluster domain ``cluster.local``. A short name omits the domain, so the pod's DNS search list
+completes it in any cluster. Ledgers store these names, which is why a running network keeps the form that it has.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Annotated, Literal
+
+from pydantic import Field
+
+from bevel_tui.records.effects import GENESIS, Effect
+from bevel_tui.records.kubernetes.cluster_dns import DEFAULT_DOMAIN
+from bevel_tui.records.network import Network
+
+#: the field in `platform`, for the ledgers that support short names
+SETTING = "service_names"
+ServiceNames = Annotated[
+    Literal["short", "full"],
+    Field(
+        description="How nodes address Services in their cluster. `short` names work with any cluster domain, and `full` "
+        "names end in `cluster.local`. If omitted, a new network gets `short`, a running one keeps its names, and `export` "
+        "uses `full`."
+    ),
+]
+
+
+def has_short_names(network: Network) -> bool:
+    """Whether a resolved network works with any cluster domain."""
+    return getattr(network.platform, SETTING, None) == "short"
+
+
+def is_naming_omitted(network: Network) -> bool:
+    """Whether the ledger supports short names, and the preset leaves the choice to bevel-tui."""
+    return hasattr(network.platform, SETTING) and SETTING not in network.platform.model_fields_set
+
+
+def keep_full_names(network: Network) -> Network:
+    """Return the network with the names of Bevel's charts, unless its preset chooses."""
+    if not is_naming_omitted(network):
+        return network
+    return network.model_copy(update={"platform": network.platform.model_copy(update={SETTING: "full"})})
+
+
+def choose_service_suffix(network: Network) -> str:
+    """Return what follows ``SERVICE.NAMESPACE.`` in the network's host names."""
+    return "svc" if has_short_names(network) else f"svc.{DEFAULT_DOMAIN}"
+
+
+def refuse_other_names(deployed: Network, wanted: Network, reason: str) -> Iterator[Effect]:
+    """Yield the effect of changing the form of the names in a ledger that stores them."""
+    before, after = getattr(deployed.platform, SETTING), getattr(wanted.platform, SETTING)
+    if before != after:
+        yield Effect(f"platform.{SETTING}", before, after, "found", GENESIS, reason)
