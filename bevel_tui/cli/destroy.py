@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
@@ -20,6 +21,7 @@ from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.views.next_steps import NextStep
     from bevel_tui.views.state import RunView
 
 
@@ -36,7 +38,7 @@ if TYPE_CHECKING:
 @options.forget
 @options.timeout
 @options.yes
-@options.output("text", "jsonl")
+@options.output("text", "wide", "jsonl", text="wide: also the duration, the critical path and the slowest steps.")
 @options.color
 def command(preset: str | None, yes: bool, output: str, color: str, **run_fields: Any) -> int:
     """Uninstall a network's nodes. Without --purge-data, its volumes and keys are kept, and `deploy` resumes it.
@@ -56,12 +58,27 @@ def command(preset: str | None, yes: bool, output: str, color: str, **run_fields
         confirmed = run_options if yes else await _confirm_removal(network, run_options)
         with cancel_on_signals() as cancel:
             code, view = await show_run(api.destroy(network, confirmed, cancel=cancel), output, color)
-        return await run() if output == "text" and needs_new_consent(view) else (code, view)
+        return await run() if output != "jsonl" and needs_new_consent(view) else (code, view)
 
     code, view = asyncio.run(run())
-    if output == "text":
-        write_summary(view, color, _next_steps(view, _name_target(network, name, run_options.kubeconfig)))
+    if output != "jsonl":
+        steps = _list_next_steps(view, _name_target(network, name, run_options.kubeconfig))
+        _write_result(view, color, steps, is_wide=output == "wide")
     return code
+
+
+def _write_result(view: RunView, color: str, steps: Sequence[NextStep], *, is_wide: bool) -> None:
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.short_summary import write_removal_details
+    from bevel_tui.cli.output.summary import describe_verdict
+    from bevel_tui.views.next_steps import lines
+
+    if is_wide or view.finished is None or view.finished.exit_code:
+        write_summary(view, color, lines(steps))
+        return
+    printer = results(colour=color)
+    printer.line(*describe_verdict(printer, view, view.finished))
+    write_removal_details(printer, view, steps)
 
 
 def _refuse_guess(*, is_named: bool) -> None:
@@ -93,7 +110,7 @@ def _name_target(network: Network, preset: str, kubeconfig: str | None) -> str:
 
 
 async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api.RunOptions:
-    """Show what the others lose, ask, and return the options for a run that does no more. Raises BevelError."""
+    """Show what is deleted and what the others lose, ask, and return the options for a run that does no more. Raises BevelError."""
     from bevel_tui.clusters.local_networks import is_local
 
     # local clusters may be stopped, and are then deleted as a whole
@@ -109,6 +126,7 @@ async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api
 async def _show_losses(network: Network, run_options: api.RunOptions) -> api.RunOptions:
     from bevel_tui.api.previews import preview_removal
     from bevel_tui.cli.output.text_stream import TextStream
+    from bevel_tui.views.effects import format_effect
 
     preview = await preview_removal(network, run_options)
     if needed := [change for change in preview.changes if change.needs]:
@@ -116,18 +134,20 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
         raise BevelError(
             Code.DESTRUCTIVE, message, details=tuple(change.cause for change in needed), remedy=needed[0].remedy
         )
+    for line in preview.notes:
+        TextStream(sys.stderr).line(line, hang=2)
     for effect in preview.effects:
-        TextStream(sys.stderr).line(f"  ! {effect}")
+        TextStream(sys.stderr).line(f"  {format_effect(effect)}", hang=4)
     return replace(run_options, shown=preview.shown)
 
 
-def _next_steps(view: RunView, flags: str) -> tuple[str, ...]:
+def _list_next_steps(view: RunView, flags: str) -> tuple[NextStep, ...]:
     """The commands for what the removal has left."""
     from bevel_tui.records.events import DATA_KEPT
-    from bevel_tui.views.next_steps import NextStep, lines
+    from bevel_tui.views.next_steps import NextStep
 
     if not any(notice.code == DATA_KEPT for notice in view.notices):
         return ()
     resume = NextStep("Deploy the network again, with its existing ledger", f"bevel-tui deploy {flags}")
     purge = NextStep("Delete the ledger permanently: volumes, keys, genesis", f"bevel-tui destroy {flags} --purge-data")
-    return lines((resume, purge))
+    return resume, purge

@@ -278,6 +278,8 @@ class Notice(Event):
 
 #: `Notice.code`: a removal has kept the volumes, keys and genesis
 DATA_KEPT = "data-kept"
+#: `Notice.code`: what a removal is about to delete in one cluster
+REMOVAL_LISTED = "removal-listed"
 
 
 class Interrupted(Event):

@@ -22,6 +22,7 @@ SECTIONS = {
         "backup": "Create an encrypted backup of keys, genesis and certificates.",
         "restore": "Restore a backup to a cluster that has lost its keys.",
         "destroy": "Stop a network, or delete it with --purge-data.",
+        "cleanup": "Empty the cluster of a restore drill, or a retired one.",
     },
     "Inspect": {
         "status": "Show the state of clusters, organizations, pods and releases.",

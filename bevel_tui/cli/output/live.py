@@ -14,14 +14,14 @@ from rich.text import Text
 
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.transient_lines import TransientLines
-from bevel_tui.records.events import AnyEvent, RunFinished
+from bevel_tui.records.events import REMOVAL_LISTED, AnyEvent, Notice, RunFinished
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
 from bevel_tui.views.deployment.run_problems import draw_needs
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line
+from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
 
 #: the view does not use more of a large terminal: cells, and lines for the table of steps
@@ -71,6 +71,9 @@ class LiveView(Renderer):
     def handle(self, event: AnyEvent) -> None:
         """Store an event. The next tick draws it."""
         self.view.apply(event)
+        if isinstance(event, Notice) and event.code == REMOVAL_LISTED:
+            with contextlib.suppress(OSError):  # it stays above the view, which disappears
+                self._console.print(Text(clean(event.text)))
         if isinstance(event, RunFinished):
             self._draw(event.time)
 

@@ -1,4 +1,4 @@
-"""The end of a successful deployment: verdict, what changed, proof, addresses and the next command.
+"""The end of a successful deployment or removal: verdict, what changed, proof, addresses and the next command.
 
 It fits a terminal of 80x24, so that the verdict stays visible. Lists that would not fit are cut, the least important one
 first. `-o plain` and the report have everything.
@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from bevel_tui.cli.output.checks import counts_in_words
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.events import RunFinished
+from bevel_tui.records.events import REMOVAL_LISTED, RunFinished
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import state_answer
@@ -76,6 +76,27 @@ def write(
     ]
     _shorten(sections, addresses, changes, warnings)
     printer.line(*describe_verdict(printer, view, finished))
+    _print_sections(printer, sections)
+
+
+def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[NextStep] = ()) -> None:
+    """Print what follows the verdict of a successful removal. Nothing is cut, because each line is a loss or a task."""
+    notes = [
+        notice.text
+        for notice in view.notices
+        if notice.level == "info" and not notice.is_effect and notice.step is None and notice.code != REMOVAL_LISTED
+    ]
+    warnings = [notice.text for notice in view.notices if notice.level == "warning" and not notice.is_effect]
+    sections = [
+        _Section("Changed", _list_changes(view)),
+        _Section("Warnings", list(dict.fromkeys(warnings))),
+        _Section("Notes", notes),
+        _Section("Next", [step.command for step in steps]),
+    ]
+    _print_sections(printer, sections)
+
+
+def _print_sections(printer: TextStream, sections: Sequence[_Section]) -> None:
     for section in sections:
         for number, line in enumerate(section.list_lines()):
             printer.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), clean(line), hang=_LABEL + 1)

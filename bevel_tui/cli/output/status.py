@@ -100,14 +100,16 @@ def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis
 
 def _print_clusters(printer: TextStream, overview: Overview) -> None:
     rows = [row for cluster in overview.clusters for row in cluster.organizations]
-    width = max((len(_organization_name(row)) for row in rows), default=0)
+    names_network = len(overview.networks) > 1
+    width = max((len(_name_row(row, with_network=names_network)) for row in rows), default=0)
     for cluster in overview.clusters:
         state = printer.label(cluster.state)
         printer.begin_section((cluster.cluster, "bold"), "  ", state, f"  {_cluster_facts(cluster)}")
         for row in cluster.organizations:
             cells = f"{_share_text(row.pods, 'pods')}  {_share_text(row.releases, 'releases')}"
             line = f"  {cells}  {row.ledger_text}".rstrip()
-            printer.line(f"  {_organization_name(row):<{width}}  ", printer.label(row.state, 9), line)
+            name = _name_row(row, with_network=names_network)
+            printer.line(f"  {name:<{width}}  ", printer.label(row.state, 9), line)
 
 
 def _print_next_steps(printer: TextStream, network: str, state: NetworkState, kubeconfig: str | None) -> None:
@@ -228,8 +230,9 @@ def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:
     return by_network
 
 
-def _organization_name(row: OrganizationRow) -> str:
-    return row.place.organization or "gateway"
+def _name_row(row: OrganizationRow, *, with_network: bool) -> str:
+    name = row.place.organization or "gateway"
+    return f"{row.place.network}/{name}" if with_network else name
 
 
 def _share_text(pair: tuple[int, int], what: str) -> str:

@@ -22,6 +22,7 @@ from bevel_tui.operations.deploy.running.founding_record import settle_before_re
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.removal_listing import describe_removal, list_removals
 from bevel_tui.plan.decide.removals import list_installed_releases, records_id
 from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order
 from bevel_tui.plan.running.running import select_each
@@ -54,6 +55,8 @@ async def _observe_and_decide(run: Run) -> Proposal:
     for step in order:
         run.progress.steps.setdefault(step.id, step)
     run.started(order)
+    if run.command.shown is None:  # otherwise the user has just confirmed this list
+        run.emit_notices(list_removals(proposal))
     emit_effects(run, proposal.effects)
     return proposal
 
@@ -149,6 +152,9 @@ async def _purge_local_clusters(run: Run) -> bool:
         run.warn(f"The local clusters stay, because they also have network {', '.join(others)}.")
         return False
     run.started(())
+    run.emit_notices(
+        describe_removal(each.name, each.context, "the whole local cluster") for each in run.network.clusters
+    )
     await delete_clusters(local)
     run.emit(
         Notice(text=f"Deleted the local clusters ({', '.join(local.clusters)}) with their data, and their registry.")

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
+from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.state.find_networks import find_all_sites
 from bevel_tui.plan.decide.placement_rules import FindPredecessor, Predecessor, find_predecessors, list_running_nodes
 from bevel_tui.plan.running.cluster_identities import MOVED_TO, Home, format_successor
@@ -39,7 +40,7 @@ async def read_predecessor(kubeconfig: str | None, question: FindPredecessor) ->
 
 async def retire_predecessors(run: Run) -> None:
     """Annotate the records in each reachable cluster that the deployment replaces. A failure is only a warning."""
-    readers = {FindPredecessor: partial(read_predecessor, run.options.kubeconfig)}
+    readers: Readers = {FindPredecessor: partial(read_predecessor, run.options.kubeconfig)}
     predecessors = await apply_rule(find_predecessors, run.proposal, run.clusters, readers)
     homes = run.proposal.running.placement.predict_homes()
     for name, predecessor in predecessors.items():

@@ -36,6 +36,7 @@ from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.removal_listing import list_removals
 from bevel_tui.plan.decide.steps import external_dns_credentials
 from bevel_tui.plan.decide.steps.secret_variables import STAMP_VARIABLE
 from bevel_tui.plan.graph import Plan
@@ -262,7 +263,8 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
             for each in proposal.refusals
             if each.row.outcome == "refuse"
         ]
-        return Preview(compared.effects, (*refused, *removals), shown=describe_shown(compared))
+        notes = tuple(notice.text for notice in list_removals(proposal))
+        return Preview(compared.effects, (*refused, *removals), notes, shown=describe_shown(compared))
 
 
 async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:

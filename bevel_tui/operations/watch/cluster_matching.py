@@ -6,17 +6,22 @@ as they like, several may lead to one cluster, and different kubeconfigs may use
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Protocol, TypeVar
 
 from bevel_tui.clusters.kube.contexts import ContextChoice
+from bevel_tui.plan.decide.placement_rules import explain_outsiders
+from bevel_tui.plan.running.placement import Site, resolve_placement, select_named_sites, select_sites
+from bevel_tui.plan.running.stored_records import StoredHistory
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import Access
 
 
 class WatchedCluster(Protocol):
     """A way to a cluster, and what is known about the cluster.
 
-    `roles` are its names in the networks that have an inventory there. `limits` is the number of kinds that may not be
+    `roles` are its names in the networks that it is a member of. `limits` is the number of kinds that may not be
     read.
     """
 
@@ -27,6 +32,40 @@ class WatchedCluster(Protocol):
 
 
 Seen = TypeVar("Seen", bound=WatchedCluster)
+
+
+@dataclass(frozen=True, slots=True)
+class WatchedNetwork:
+    """The clusters whose records describe a network, or the `conflict` that keeps it out of the watch."""
+
+    sites: Mapping[ContextChoice, Site]
+    conflict: BevelError | None = None
+
+    def choose_history(self) -> StoredHistory:
+        """Return the records to show: the last ones that a deployment has changed. `sites` must not be empty."""
+        newest_first = reversed(list(self.sites.values()))
+        return max(newest_first, key=lambda site: (site.is_deployed, bool(site.history.inventory))).history
+
+
+def place_preset(sites: Mapping[ContextChoice, Site], ways: Mapping[str, ContextChoice]) -> WatchedNetwork:
+    """Return the sites that count for a preset whose clusters have these `ways`."""
+    placement = resolve_placement({name: sites[way] for name, way in ways.items() if way in sites})
+    counted = {way for name, way in ways.items() if name not in placement.ignored}
+    return WatchedNetwork({way: site for way, site in sites.items() if way in counted})
+
+
+def place_found_network(sites: Mapping[ContextChoice, Site], named_ways: Collection[ContextChoice]) -> WatchedNetwork:
+    """Return the sites that count for a network that was found in the clusters. `named_ways` are those of ``--context``.
+
+    A watch has room for one network of each name, so of several it takes the one with the first context.
+    """
+    ordered = sorted(sites, key=lambda way: way.context)
+    named = [sites[way] for way in ordered if way in named_ways]
+    others = [sites[way] for way in ordered if way not in named_ways]
+    group = (select_named_sites(named, others, ()) if named else select_sites(others))[0]
+    if named and group.outsiders:
+        return WatchedNetwork({}, explain_outsiders(group.outsiders, sites.values()))
+    return WatchedNetwork({way: site for way, site in sites.items() if site in group.sites})
 
 
 def match_clusters(

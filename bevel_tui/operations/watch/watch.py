@@ -38,14 +38,21 @@ from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.changed_objects import ClusterComparison
 from bevel_tui.operations.watch.check_answers import CheckAnswers
-from bevel_tui.operations.watch.cluster_matching import match_clusters, snapshot_names
+from bevel_tui.operations.watch.cluster_matching import (
+    WatchedNetwork,
+    match_clusters,
+    place_found_network,
+    place_preset,
+    snapshot_names,
+)
 from bevel_tui.operations.watch.last_run import read_last_failure
 from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed, Connect
 from bevel_tui.operations.watch.watched_kinds import API_VERSION, KINDS
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Planner, remember_plans
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
-from bevel_tui.plan.running.stored_records import list_stopped_presets
+from bevel_tui.plan.running.placement import Site
+from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import MutableObject, get_mutable
@@ -114,6 +121,10 @@ class Watching:
         self._texts: dict[str, str] = {}
         self._shown_facts: dict[str, tuple[object, NetworkFacts]] = {}
         self._inventories: dict[str, str] = {}
+        #: the records of each network by the way to their cluster, those that changed last at the end
+        self._sites: dict[str, dict[ContextChoice, Site]] = {}
+        #: why a network is left out: a named context holds a copy of it, or is a former member
+        self.conflicts: dict[str, BevelError] = {}
         #: the recorded state of each network
         self._founding: dict[str, dict[str, str]] = {}
         self._tasks: dict[ContextChoice, asyncio.Task[None]] = {}
@@ -221,7 +232,7 @@ class Watching:
         """Return the current snapshot of all clusters."""
         self._update_feeds()
         clusters = tuple(feed.snapshot(aged=AGED) for feed in self._list_shown_feeds())
-        recorded = map(self.describe, self._facts)
+        recorded = (self.describe(name) for name in self._facts if name not in self.conflicts)
         networks = (replace(one, voters=self.voters[one.name]) if one.name in self.voters else one for one in recorded)
         snapshot = Snapshot(time.time(), clusters, tuple(networks))
         for network in snapshot.networks:
@@ -353,7 +364,7 @@ class Watching:
             way,
             self._connect_and_ask if self._is_single else self.wanted.connect,
             changed=self._changed.set,
-            inventory=self._add_found_networks,
+            inventory=partial(self._update_records, way),
             follows_changes=not self._is_single,
         )
         feed.own_kubeconfig = "" if way == self._choose_way(context, self.wanted.kubeconfig) else way.kubeconfig or ""
@@ -366,6 +377,45 @@ class Watching:
         if is_caching(client):
             self._probers.append(asyncio.create_task(_ask_first_questions(client)))
         return client
+
+    def _update_records(self, way: ContextChoice, histories: Mapping[str, StoredHistory]) -> None:
+        """Take the records that a cluster has now, and show each network as its members describe it."""
+        feed = self.feeds[way]
+        for name in {*self._sites, *histories}:
+            sites = self._sites.setdefault(name, {})
+            if way in sites and (sites[way].history, sites[way].uid) != (histories.get(name), feed.access.uid):
+                del sites[way]
+            if name in histories and way not in sites:
+                sites[way] = Site(
+                    name, way.context, feed.access.uid, histories[name], way.kubeconfig, feed.access.server
+                )
+        placed = {name: self._place_network(name, sites) for name, sites in sorted(self._sites.items()) if sites}
+        for each in self.feeds.values():
+            members = {name: network.sites[each.way] for name, network in placed.items() if each.way in network.sites}
+            each.roles = {name: site.cluster for name, site in members.items() if site.cluster}
+        self.conflicts = {name: network.conflict for name, network in placed.items() if network.conflict}
+        for name in self.conflicts:
+            self._documents.pop(name, None)
+            self._inventories.pop(name, None)
+        shown = {name: network.choose_history() for name, network in placed.items() if network.sites}
+        self._add_found_networks(
+            {name: history.inventory[NETWORK_KEY] for name, history in shown.items() if history.inventory},
+            {name: dict(history.founding) for name, history in shown.items() if history.founding},
+        )
+
+    def _place_network(self, name: str, sites: Mapping[ContextChoice, Site]) -> WatchedNetwork:
+        if name in self._preset_names:
+            return place_preset(sites, self._list_ways(self._documents[name]))
+        return place_found_network(sites, self._list_named_ways())
+
+    def _list_ways(self, network: Network) -> dict[str, ContextChoice]:
+        return {
+            cluster.name: self._choose_way(cluster.context, cluster.kubeconfig or self.wanted.kubeconfig)
+            for cluster in network.clusters
+        }
+
+    def _list_named_ways(self) -> set[ContextChoice]:
+        return {self._choose_way(context, self.wanted.kubeconfig) for context in self.wanted.contexts}
 
     def _add_found_networks(self, inventories: dict[str, str], founding: dict[str, dict[str, str]]) -> None:
         """Add the networks whose inventories were found in a cluster. `founding` has their recorded states."""
@@ -429,10 +479,7 @@ class Watching:
 
     def _match_feeds(self, network: Network) -> dict[str, ClusterFeed]:
         """Return the observed clusters of a network by their names in it."""
-        ways = {
-            cluster.name: self._choose_way(cluster.context, cluster.kubeconfig or self.wanted.kubeconfig)
-            for cluster in network.clusters
-        }
+        ways = self._list_ways(network)
         return match_clusters(network.name, ways, tuple(self.feeds.values()), certain=self._is_from_preset(network))
 
     def _with_own_contexts(self, network: Network) -> Network:
@@ -447,7 +494,7 @@ class Watching:
     def _list_shown_feeds(self) -> tuple[ClusterFeed, ...]:
         """Return the clusters of the snapshot: those of networks, and those of the contexts that the user named."""
         used = {id(feed) for network in self._documents.values() for feed in self._match_feeds(network).values()}
-        named_ways = {self._choose_way(context, self.wanted.kubeconfig) for context in self.wanted.contexts}
+        named_ways = self._list_named_ways()
         return tuple(feed for way, feed in self.feeds.items() if id(feed) in used or way in named_ways)
 
     def _update_feeds(self) -> None:
@@ -564,6 +611,8 @@ async def _read_once(
 ) -> Snapshot:
     async with Watching(wanted, is_single=True) as watching, run_tasks(_show_meanwhile(watching, show)):
         await watching.settled(within)
+        if watching.conflicts and not watching.networks():
+            raise next(iter(watching.conflicts.values()))
         from bevel_tui.operations.watch.checks import examine_once
         from bevel_tui.operations.watch.network_verdict import read_verdict
 

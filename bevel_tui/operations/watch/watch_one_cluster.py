@@ -32,7 +32,7 @@ from bevel_tui.operations.watch.watched_kinds import (
     reduce_to_identity,
 )
 from bevel_tui.plan.running.release_records import SECRET_PREFIX
-from bevel_tui.plan.running.stored_records import NETWORK_KEY, group_records
+from bevel_tui.plan.running.stored_records import StoredHistory, group_records
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
@@ -67,7 +67,7 @@ class ClusterFeed:
         connect: Connect,
         *,
         changed: Callable[[], None],
-        inventory: Callable[[dict[str, str], dict[str, dict[str, str]]], None],
+        inventory: Callable[[dict[str, StoredHistory]], None],
         follows_changes: bool = True,
     ) -> None:
         self.way = way
@@ -76,7 +76,7 @@ class ClusterFeed:
         self.name = way.context
         #: kubeconfig that only this cluster uses; empty: the one of all clusters
         self.own_kubeconfig = ""
-        #: names of the cluster in the networks that have records there, by network
+        #: names of the cluster in the networks that it is a member of, by network; the watch sets them
         self.roles: dict[str, str] = {}
         #: number of kinds that could not be read when all were requested
         self.limits = 0
@@ -264,13 +264,7 @@ class ClusterFeed:
             config_maps = []
             if error.status == 403:
                 self.silent = f"you do not have permission to list its networks (ConfigMaps in namespace {HOME})"
-        histories = group_records(config_maps)
-        roles = {name: history.name_cluster(self.access.uid) for name, history in histories.items()}
-        self.roles = {name: role for name, role in roles.items() if role}
-        self._inventory(
-            {name: history.inventory[NETWORK_KEY] for name, history in histories.items() if history.inventory},
-            {name: dict(history.founding) for name, history in histories.items() if history.founding},
-        )
+        self._inventory(group_records(config_maps))
         simulation = await simulation_of(client)
         self.simulated = simulation is not None
         self.external_dns = simulation is not None and simulation.external_dns

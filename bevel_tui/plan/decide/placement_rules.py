@@ -5,7 +5,7 @@ Only a deployment may adopt a copy, because that is how a lost cluster is recove
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -29,7 +29,7 @@ _CLEAN_UP = "To empty only this cluster: bevel-tui cleanup {network} --context {
 _ADOPT = "If it replaces {cluster}, deploy first: bevel-tui deploy {network} --context {assignment}{kubeconfig}"
 _EXPLANATIONS = {
     Standing.COPY: _Explanation(
-        "Context {context} holds a copy of cluster {cluster} of network {network}.", f"{_ADOPT}\n{_CLEAN_UP}"
+        "Context {context} holds a copy of cluster {cluster} of network {network}.", f"{_CLEAN_UP}\n{_ADOPT}"
     ),
     Standing.UNCONFIRMED: _Explanation(
         "Context {context} was deployed as cluster {cluster} of network {network}, but no other cluster confirms the move.",
@@ -168,19 +168,24 @@ def list_running_nodes(running: Running, cluster: str, namespaces: Iterable[str]
     return {namespace: names for namespace, names in pair_each(list_ready, namespaces) if names}
 
 
+def write_stop_command(site: Site, nodes: Mapping[str, Sequence[str]]) -> str:
+    """Return the command that stops these StatefulSets, which are given by namespace."""
+    return "; ".join(
+        f"{kubectl(site.context, namespace, kubeconfig=site.kubeconfig)} scale --replicas=0 statefulset {' '.join(names)}"
+        for namespace, names in nodes.items()
+    )
+
+
 def _describe_twins(running: Running, cluster: str, predecessor: Predecessor) -> Effect:
     old, context = predecessor.site, running.clusters[cluster].context
-    commands = (
-        f"{kubectl(old.context, namespace, kubeconfig=old.kubeconfig)} scale --replicas=0 statefulset {' '.join(names)}"
-        for namespace, names in predecessor.nodes.items()
-    )
+    remedy = f"To move the cluster, stop the old nodes first: {write_stop_command(old, predecessor.nodes)}"
     problem = f"Cluster {cluster} of network {running.network} is still running in context {quoted(old.context)}."
     return Effect(
         action="use-cluster",
         subject=f"context {context} holds a copy of its keys, and two nodes must never run with the same keys",
         cluster=cluster,
         facts=Fact.CONTRADICTS_RECORDS,
-        words={"problem": problem, "remedy": f"To move the cluster, stop the old nodes first: {'; '.join(commands)}"},
+        words={"problem": problem, "remedy": remedy},
     )
 
 

@@ -104,6 +104,8 @@ class Removal:
     permit: Permit
     cancel: Cancellation
     kept: frozenset[tuple[str, ObjectRef]] = frozenset()
+    #: False: no chart hook runs even when data is deleted, because hooks also change Vault and the ledger
+    runs_hooks: bool = True
     #: (cluster, namespace) of releases that other programs apply
     _staying: set[tuple[str, str]] = field(default_factory=set)
     _deleted_claims: set[tuple[str, ObjectRef]] = field(default_factory=set)
@@ -190,7 +192,7 @@ class Removal:
 
     def _needs_hooks(self, step: ReleaseStep, records: Iterable[Record]) -> bool:
         """Whether the removal hooks have work to do. Those of a release that never worked fail likewise, and Helm waits for them."""
-        if not any(record.status in {"deployed", "superseded"} for record in records):
+        if not self.runs_hooks or not any(record.status in {"deployed", "superseded"} for record in records):
             return False
         if self.run.command.name != "deploy" or self.run.network.vault is not None:
             return True

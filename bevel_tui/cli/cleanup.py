@@ -1,0 +1,79 @@
+"""`bevel-tui cleanup`: empties the cluster of a restore drill, or one that a network has moved away from."""
+
+from __future__ import annotations
+
+import asyncio
+import sys
+from dataclasses import replace
+
+import click
+
+from bevel_tui import api
+from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.common.confirmation import can_ask, confirm
+from bevel_tui.cli.common.run_output import show_run, write_summary
+from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.records.effects import ShownEffects
+
+
+@click.command(cls=help_format.ClickCommand)
+@click.argument("network")
+@click.option("--context", metavar="CONTEXT", required=True, help="kubeconfig context of the cluster to empty.")
+@click.option(
+    "--allow-destructive",
+    metavar="NAME",
+    multiple=True,
+    help="With `cluster/NAME`, empty the cluster even though it may be live.",
+)
+@options.kubeconfig
+@options.timeout
+@options.yes
+@options.output("text", "jsonl")
+@options.color
+def command(
+    network: str,
+    context: str,
+    allow_destructive: tuple[str, ...],
+    kubeconfig: str | None,
+    timeout: float,
+    yes: bool,
+    output: str,
+    color: str,
+) -> int:
+    """Delete a network's keys, volumes and releases from one cluster: that of a restore drill, or a retired one.
+
+    The live network is not changed. The command runs no chart hooks, and leaves Vault, DNS records, backup
+    snapshots and the ledger's members as they are. It refuses a cluster that may be live.
+
+    \b
+    Examples:
+      bevel-tui cleanup my-network --context spare
+    """
+    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.text_stream import TextStream
+    from bevel_tui.operations.deploy.cleanup_cluster import clean_up, find_cleanup_target, preview_cleanup
+
+    async def run() -> int:
+        run_options = api.RunOptions(
+            kubeconfig=kubeconfig, timeout=timeout, allow_destructive=allow_destructive, purge_data=True
+        )
+        target = await find_cleanup_target(network, context, kubeconfig)
+        lines = await preview_cleanup(target, run_options)
+        if not yes and can_ask():
+            for line in lines:
+                TextStream(sys.stderr).line(line, hang=2)
+            run_options = replace(run_options, shown=ShownEffects())
+        confirm(f"Delete network {network} from context {context}, with its keys and volumes?", yes=yes)
+        with cancel_on_signals() as cancel:
+            code, view = await show_run(clean_up(target, run_options, cancel), output, color)
+        if output == "text" and code:
+            write_summary(view, color, (), is_short=True)
+        elif output == "text":
+            printer = results(colour=color)
+            verdict = f"Network {network} is removed from context {context}. No other cluster was changed."
+            printer.line(printer.sign("ok"), (verdict, "bold"))
+            short_summary.write_removal_details(printer, view)
+        return code
+
+    return asyncio.run(run())

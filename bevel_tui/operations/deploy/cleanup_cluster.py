@@ -1,0 +1,136 @@
+"""`cleanup`: empties one cluster that holds a copy of a network, or that the network has left.
+
+The run connects to that cluster alone and runs no chart hooks, so it cannot reach Vault, a name server or the ledger.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube import contexts
+from bevel_tui.clusters.kube.contexts import ContextChoice
+from bevel_tui.clusters.operation import connect_cluster, evaluate_in
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.secret_references import environment_without_secrets
+from bevel_tui.clusters.state.find_networks import FoundNetwork, find_all_sites, read_sites
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import seen_by_all
+from bevel_tui.operations.connections import explain_api_errors
+from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.propose import make_command
+from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
+from bevel_tui.operations.deploy.run.network_leases import hold_leases
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.task_scheduler import DONE
+from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
+from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.removal_listing import list_removals
+from bevel_tui.plan.decide.removals import list_installed_releases
+from bevel_tui.plan.removal_order import removal_needs, removal_order
+from bevel_tui.plan.running.placement import Site
+from bevel_tui.plan.running.running import Running
+from bevel_tui.platforms.common.step_ids import external_dns_id
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import AnyEvent, Notice
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import Step
+from bevel_tui.records.text.shell import quoted
+
+
+@dataclass(frozen=True, slots=True)
+class CleanupTarget:
+    """The cluster to empty, the network that it stores, and the network's records in the other contexts."""
+
+    site: Site
+    network: Network
+    others: Sequence[Site]
+
+    def decide(self, command: Command, running: Running) -> tuple[Proposal, list[Notice]]:
+        """Return the removal and its listing. Raises BevelError, also if the cluster's records have changed."""
+        name = self.site.cluster
+        running.require_identity(name)
+        if (running.identity(name), running.records_in(name)) != (self.site.uid, self.site.history):
+            message = f"The records in context {quoted(self.site.context)} have changed since this command read them."
+            raise BevelError(Code.LEASE_HELD, message, remedy="Run the same command again.")
+        proposal = decide_cleanup(self.network, self.others, command, running)
+        return proposal, list_removals(proposal)
+
+
+async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -> CleanupTarget:
+    """Read the network's records in all contexts. Raises BevelError if the named one has none, or cannot be used."""
+    place = ContextChoice(contexts.read(kubeconfig).context(context).name, kubeconfig)
+    sites, failures = await read_sites([place], name, kubeconfig)
+    if failures:
+        raise failures[place]
+    if not sites or not sites[0].cluster:
+        raise BevelError(
+            Code.USAGE,
+            f"Context {quoted(context)} has no record of being a cluster of network {name}.",
+            remedy=f"To list its networks: bevel-tui status --context {quoted(context)}",
+        )
+    network = seen_by_all(FoundNetwork(name, sites).parse())
+    return CleanupTarget(sites[0], network, await find_all_sites(name, kubeconfig))
+
+
+async def preview_cleanup(target: CleanupTarget, options: RunOptions) -> list[str]:
+    """Return sentences about what the cleanup deletes and what it leaves. Raises BevelError if it is refused."""
+    site = target.site
+    async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
+        rule = partial(target.decide, make_command("destroy", options))
+        proposal, listing = await evaluate_in(access, rule, site.network)
+    return [*(notice.text for notice in listing), *proposal.staying]
+
+
+def clean_up(target: CleanupTarget, options: RunOptions, cancel: Cancellation) -> AsyncGenerator[AnyEvent]:
+    """Empty the cluster. The events are those of `destroy`. `options` must have `purge_data`."""
+    run = Run(make_command("destroy", options, scope="execution"), target.network, options, cancel, Backends())
+    return run.events(partial(_run_cleanup, target))
+
+
+async def _run_cleanup(target: CleanupTarget, run: Run) -> bool:
+    cluster = target.site.cluster
+    decide = partial(run.evaluate, partial(target.decide, run.command))
+    await run.open([cluster])
+    proposal, listing = await decide()
+    run.adopt(proposal)
+    order = removal_order(proposal.plan.steps)
+    run.started(order)
+    if run.command.shown is None:
+        run.emit_notices(listing)
+    for text in proposal.staying:
+        run.warn(text)
+    driver = await run.backends.driver(run.options, environment_without_secrets(proposal.plan.steps))
+    async with hold_leases(run, [cluster]):
+        await decide()  # a deployment may have adopted the cluster meanwhile
+        installed = await run.evaluate(lambda running: list_installed_releases(running, order))
+        removal = Removal(run, driver, installed, proposal.permit, run.cancel, runs_hooks=False)
+        controller = tuple(step for step in order if step.id == external_dns_id(cluster))
+        await _remove_steps(removal, controller)
+        if _is_done(run):
+            for step in controller:
+                await run.cancel.unless_stopped(_wait_for_terminating_pods(run.clusters[cluster], step))
+            await _remove_steps(removal, tuple(step for step in order if step not in controller))
+        if _is_done(run):
+            with explain_api_errors(run.clusters[cluster].client):
+                await delete_records(run.clusters[cluster], target.site.network, proposal.permit, {})
+    return True
+
+
+def _is_done(run: Run) -> bool:
+    return not run.cancel.stopping.is_set() and all(result.outcome in DONE for result in run.progress.results.values())
+
+
+async def _remove_steps(removal: Removal, steps: tuple[Step, ...]) -> None:
+    needs, ids = removal_needs(removal.run.plan.steps), {step.id for step in steps}
+    await removal.carry_out(steps, {name: tuple(need for need in needs[name] if need in ids) for name in ids})
+
+
+async def _wait_for_terminating_pods(access: ConnectedCluster, controller: Step) -> None:
+    """Helm returns before the pods are gone, and external-dns would use that time to delete records."""
+    for pod in map(KubeObject, await access.client.list("v1", "Pod", controller.namespace)):
+        await until_gone(access.client, pod.ref)

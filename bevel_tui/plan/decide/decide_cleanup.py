@@ -1,0 +1,155 @@
+"""What `cleanup` removes from a restore drill's cluster or from a retired one, and when it refuses.
+
+The live network may share its Vault, DNS zone and snapshots with that cluster. So the plan has only steps inside the cluster,
+and leaves whatever a controller would turn into a deletion outside it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.network.model import Network
+from bevel_tui.plan.decide import loss_gate, removals
+from bevel_tui.plan.decide.other_networks import find_other_networks
+from bevel_tui.plan.decide.placement_rules import list_running_nodes, write_stop_command
+from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.removal_order import cluster_of, removal_order
+from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.running.placement import Site, Standing, find_standing
+from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.step_ids import external_dns_id
+from bevel_tui.reachability.dns.external_dns import ExternalDnsController, find_controllers
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Step
+from bevel_tui.records.text.shell import kubectl, quoted
+
+_SNAPSHOT_API = "snapshot.storage.k8s.io/v1"
+
+
+def decide_cleanup(network: Network, others: Sequence[Site], command: Command, running: Running) -> Proposal:
+    """Return the removal from the only cluster of `running`. `others` are the network's records in all other contexts.
+
+    Raises BevelError if the cluster may be live, or if the removal would delete DNS records.
+    """
+    (cluster,) = running.clusters
+    site = running.placement.standings[cluster].site
+    _refuse_live_cluster(site, others, command)
+    _refuse_running_nodes(network, site, running, command)
+    try:
+        past = stored_records.parse_founding(site.history.founding) if site.history.founding else None
+    except stored_records.UNREADABLE as error:
+        raise stored_records.describe_unreadable(network.name, error) from None
+    plan = command.planner(network, past and replace(past, applied=network))
+    steps = tuple(step for step in plan.steps if cluster_of(step) == cluster and not isinstance(step, DnsStep))
+    shared = find_other_networks(running, command.planner)
+    proposal = Proposal(
+        command=command, running=running, network=network, plan=replace(plan, steps=steps), shared=shared
+    )
+    proposal = _spare_snapshots(_spare_dns_records(proposal, cluster), cluster)
+    order = removal_order(proposal.plan.steps)
+    present = removals.select_present(proposal, order, purge=True)
+    effects = removals.list_for_destroy(proposal, present)
+    proposal = replace(proposal.judge(effects), permit=loss_gate.issue_permit(effects), removed=present)
+    staying = (*removals.describe_staying_releases(proposal, order), *loss_gate.describe_kept(proposal.refusals))
+    return replace(proposal, staying=(*proposal.staying, *staying))
+
+
+def _has_consent(site: Site, command: Command) -> bool:
+    return f"cluster/{site.cluster}" in command.allowed
+
+
+def _refuse_live_cluster(site: Site, others: Sequence[Site], command: Command) -> None:
+    verdict = find_standing(site, others)
+    is_replaced = verdict.rival is not None and any(other.identity == verdict.rival.uid for other in others)
+    is_spare = verdict.standing in (Standing.COPY, Standing.RETIRED, Standing.DROPPED)
+    if is_spare or (verdict.standing is Standing.DISPUTED and is_replaced) or _has_consent(site, command):
+        return
+    raise BevelError(
+        Code.DESTRUCTIVE,
+        f"Context {quoted(site.context)} may be the live cluster {site.cluster} of network {site.network}. "
+        "Nothing was changed.",
+        details=("neither this cluster nor any other that responds has a record that it was replaced",),
+        remedy="Check the context, and use a kubeconfig that also reaches the live clusters. To remove a live network, use "
+        f"`destroy`. Only if you are sure that this cluster is not live, add: --allow-destructive cluster/{site.cluster}",
+    )
+
+
+def _refuse_running_nodes(network: Network, site: Site, running: Running, command: Command) -> None:
+    namespaces = [namespace_of(network, org) for org in network.organizations if org.cluster == site.cluster]
+    nodes = {} if _has_consent(site, command) else list_running_nodes(running, site.cluster, namespaces)
+    if nodes:
+        raise BevelError(
+            Code.DESTRUCTIVE,
+            f"Nodes of network {site.network} are still running in context {quoted(site.context)}. Nothing was changed.",
+            remedy=f"If the network no longer needs them, stop them first: {write_stop_command(site, nodes)}",
+        )
+
+
+def _spare_dns_records(proposal: Proposal, cluster: str) -> Proposal:
+    """Keep the gateway unless the cluster's only external-dns is removed before it. Raises BevelError."""
+    network, running, steps = proposal.network, proposal.running, proposal.plan.steps
+    own = [step for step in select_releases(steps) if step.id == external_dns_id(cluster)]
+    leaving = [step for step in removals.select_present(proposal, own, purge=True) if not proposal.shared.used_by(step)]
+    controllers = find_controllers(running.list_if_allowed(cluster, "apps/v1", "Deployment"))
+    staying = [each for each in controllers if each.namespace not in {step.namespace for step in leaving}]
+    installed = select_releases(removals.select_present(proposal, select_releases(steps), purge=True))
+    if any(step.organization for step in installed):
+        _refuse_route_watchers(staying, running, cluster)
+    has_unseen_controller = network.dns_mode(network.cluster(cluster)) == "external-dns" and not own
+    gateway = [step for step in installed if step.origin == "gateways" and not step.organization and step not in own]
+    if not gateway or not (staying or has_unseen_controller):
+        return proposal
+    releases = ", ".join(f"{step.namespace}/{step.release}" for step in gateway)
+    note = (
+        f"The gateway stays, because external-dns would delete its DNS records. Once external-dns no longer runs in this "
+        f"cluster, uninstall these Helm releases: {releases}."
+    )
+    namespaces = {step.namespace for step in gateway}
+    return _leave_out(
+        proposal, [step for step in steps if not step.organization and step.namespace in namespaces], note
+    )
+
+
+def _refuse_route_watchers(controllers: Sequence[ExternalDnsController], running: Running, cluster: str) -> None:
+    """The routes are part of the nodes' releases, so they cannot stay."""
+    for controller in controllers:
+        reads_routes = set(controller.option("source")) - {"service", "crd", "node", "pod"}
+        if reads_routes and controller.first_option("policy", "sync") == "sync":
+            observed = running.clusters[cluster]
+            command = kubectl(observed.context, controller.namespace, kubeconfig=observed.kubeconfig)
+            raise BevelError(
+                Code.DESTRUCTIVE,
+                f"external-dns {controller.full_name} would delete the DNS records of the routes that this command "
+                "removes. Nothing was changed.",
+                remedy=f"Uninstall it, or give it --policy=upsert-only: {command} edit deployment {controller.name}",
+            )
+
+
+def _spare_snapshots(proposal: Proposal, cluster: str) -> Proposal:
+    """Keep each namespace whose deletion would delete a stored snapshot."""
+    for step in proposal.plan.steps:
+        if isinstance(step, NamespaceStep) and _has_deletable_snapshots(proposal.running, cluster, step.namespace):
+            note = f"Namespace {step.namespace} stays, because deleting it could delete its volume snapshots."
+            proposal = _leave_out(proposal, [step], note)
+    return proposal
+
+
+def _has_deletable_snapshots(running: Running, cluster: str, namespace: str | None) -> bool:
+    try:
+        snapshots = running.list(cluster, _SNAPSHOT_API, "VolumeSnapshot", namespace)
+        names = [KubeObject(snapshot).status.text("boundVolumeSnapshotContentName") for snapshot in snapshots]
+        refs = [ObjectRef(_SNAPSHOT_API, "VolumeSnapshotContent", name) for name in names if name]
+        return any(running.view(cluster, ref).spec.text("deletionPolicy") == "Delete" for ref in refs)
+    except UnknownKind:
+        return False
+    except Forbidden:
+        return True
+
+
+def _leave_out(proposal: Proposal, kept: Sequence[Step], note: str) -> Proposal:
+    steps = tuple(step for step in proposal.plan.steps if step not in kept)
+    return replace(proposal, plan=replace(proposal.plan, steps=steps), staying=(*proposal.staying, note))

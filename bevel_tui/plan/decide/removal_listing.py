@@ -1,0 +1,54 @@
+"""What a removal deletes in each cluster. The user sees it before the first deletion, with or without a prompt."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.removal_order import cluster_of
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.step_ids import external_dns_id
+from bevel_tui.records.events import REMOVAL_LISTED, Notice
+from bevel_tui.records.steps import DnsStep, NamespaceStep, Step
+from bevel_tui.records.text.enumerations import join_names
+
+
+def list_removals(proposal: Proposal) -> list[Notice]:
+    """Return one notice for each connected cluster."""
+    return [
+        describe_removal(name, cluster.context, "; ".join(_list_parts(proposal, name)) or "nothing")
+        for name, cluster in proposal.running.clusters.items()
+    ]
+
+
+def describe_removal(cluster: str, context: str, parts: str) -> Notice:
+    """Return the line of one cluster."""
+    return Notice(cluster=cluster, code=REMOVAL_LISTED, text=f"To delete in {cluster} (context {context}): {parts}.")
+
+
+def _list_parts(proposal: Proposal, cluster: str) -> Iterator[str]:
+    permit = proposal.permit
+    steps = [step for step in proposal.removed if cluster_of(step) == cluster and permit.allows("uninstall", step.id)]
+    releases = select_releases(steps)
+    if operators := dict.fromkeys(step.organization for step in releases if step.organization):
+        yield f"the nodes of {join_names(operators)}"
+    if owners := _list_data_owners(proposal, cluster, steps):
+        yield f"the ledger data and keys of {join_names(owners)}"
+    shared = [step for step in releases if not step.organization]
+    if any(step.origin == "gateways" and step.id != external_dns_id(cluster) for step in shared):
+        yield "the gateway"
+    yield from (step.release for step in shared if step.origin != "gateways" or step.id == external_dns_id(cluster))
+    yield from (f"the DNS records of {step.domain}" for step in steps if isinstance(step, DnsStep))
+    deleted = [step.namespace for step in steps if isinstance(step, NamespaceStep) and permit.allows("delete", step.id)]
+    if deleted:
+        yield f"namespace {deleted[0]}" if len(deleted) == 1 else f"namespaces {join_names(sorted(map(str, deleted)))}"
+
+
+def _list_data_owners(proposal: Proposal, cluster: str, removed: Sequence[Step]) -> list[str]:
+    """A stopped network has no releases, so a namespace that exists counts as data."""
+    present = {step.organization for step in removed}
+    own = [organization for organization in proposal.own_organizations if organization.cluster == cluster]
+    present |= {organization.name for organization in own if proposal.namespace_of(organization).manifest}
+    purged = [step for step in select_releases(proposal.all_steps) if proposal.permit.allows("delete", step.id)]
+    names = dict.fromkeys(step.organization for step in purged if step.cluster == cluster)
+    return [name for name in names if name and name in present]
