@@ -20,6 +20,7 @@ from bevel_tui.gateways.chart_versions import EDGE_STACK, EDGE_STACK_CRDS, EMISS
 from bevel_tui.gateways.common import (
     READINESS_PROBE,
     GatewayDescription,
+    build_port,
     build_source_ranges,
     closing_steps,
     finish_step,
@@ -157,14 +158,14 @@ def _replace_values(step: ReleaseStep, values: Mapping[str, object]) -> ReleaseS
 
 
 def _build_service(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
-    """Return the values of the load balancer: the port of each endpoint; 80 and 443 lead to the chart's listeners."""
+    """Return the values of the Service: the port of each endpoint; 80 and 443 lead to the chart's listeners."""
     known_ports = {80: ("http", 8080), 443: ("https", 8443)}
     ports = []
     for port in ports_of(endpoints):
         name, target = known_ports.get(port, (f"tcp-{port}", port))
-        ports.append({"name": name, "port": port, "targetPort": target})
+        ports.append({"name": name, **build_port(cluster, port, target)})
     return {
-        "type": "LoadBalancer",
+        "type": cluster.gateway_service,
         "ports": ports,
         "annotations": service_annotations(network, cluster, endpoints),
         **build_source_ranges(network),

@@ -16,7 +16,8 @@ from bevel_tui.platforms.common.step_ids import (
     namespace_id,
 )
 from bevel_tui.reachability.gateway_addresses import is_ip
-from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
+from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, TARGETS
+from bevel_tui.records.gateways.node_ports import choose_node_port, map_node_ports
 from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
@@ -78,16 +79,24 @@ def build_source_ranges(network: Network) -> dict[str, list[str]]:
     return {"loadBalancerSourceRanges": list(ranges)} if ranges else {}
 
 
+def build_port(cluster: Cluster, port: int, target: int | str) -> dict[str, object]:
+    """Return a port of the gateway's Service, as the charts' values name it."""
+    node_port = {"nodePort": choose_node_port(cluster, port)} if cluster.uses_node_ports else {}
+    return {"port": port, "targetPort": target, **node_port}
+
+
 def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, str]:
     """Return the annotations of the gateway's Service.
 
-    They are those of the preset, those that the cloud needs for a public or internal load balancer, and in
-    external-dns mode the DNS names of the cluster. ``*.<domain>.`` has a final dot as in Bevel. It also covers Fabric's names, which have two
-    labels below the domain (RFC 4592, section 2.1.1: a wildcard matches any number of labels). Hosts outside the domain
-    are listed one by one.
+    They are those of the preset, those that the cloud needs for a public or internal load balancer, the public address as
+    the target of DNS records, and in external-dns mode the DNS names of the cluster. ``*.<domain>.`` has a final dot as in
+    Bevel. It also covers Fabric's names, which have two labels below the domain (RFC 4592, section 2.1.1: a wildcard matches
+    any number of labels). Hosts outside the domain are listed one by one.
     """
     annotations = dict(cluster.gateway_annotations)
-    if cluster.provider == "aws" and not has_aws_scheme(annotations):
+    if cluster.gateway_address is not None:
+        annotations |= dict.fromkeys(TARGETS, cluster.gateway_address)
+    if cluster.provider == "aws" and not cluster.uses_node_ports and not has_aws_scheme(annotations):
         annotations |= _PUBLIC
     if lacks_aws_internal(annotations):
         annotations[AWS_INTERNAL] = "true"
@@ -177,7 +186,12 @@ def finish_step(step: ReleaseStep, manifests: Sequence[Object], behaviour: Chart
 
 
 def closing_steps(
-    network: Network, cluster: Cluster, endpoints: Sequence[Endpoint], service: ObjectRef, *ready: str
+    network: Network,
+    cluster: Cluster,
+    endpoints: Sequence[Endpoint],
+    service: ObjectRef,
+    *ready: str,
+    is_traffic_local: bool = False,
 ) -> tuple[Step, ...]:
     """Return the address step for the gateway's `service`, and the DNS step.
 
@@ -193,6 +207,9 @@ def closing_steps(
         service=service,
         ports=ports_of(endpoints),
         address=None if cluster.existing_gateway is None else cluster.existing_gateway.address,
+        public_address=cluster.gateway_address,
+        node_ports=map_node_ports(cluster, ports_of(endpoints)),
+        is_traffic_local=is_traffic_local,
     )
     hosts = hosts_of(endpoints)
     if not hosts:

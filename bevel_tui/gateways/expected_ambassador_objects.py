@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.gateways.manifest_builders import add_placement, cluster_role, ingress_class, load_balancer
+from bevel_tui.gateways.manifest_builders import add_placement, cluster_role, gateway_service, ingress_class
 from bevel_tui.platforms.common.manifest_builders import (
     RBAC,
     ambassador,
@@ -179,7 +179,6 @@ def _build_gateway(
         template["spec"]["volumes"] = list(volumes)
     aggregation = {"clusterRoleSelectors": [{"matchLabels": {GROUP_LABEL: name}}]}
     balancer = meta(name, namespace, {**labels, "app.kubernetes.io/component": "ambassador-service"})
-    ports = [(port["name"], port["port"], port["targetPort"]) for port in values["service"]["ports"]]
     admin_ports = [("ambassador-admin", 8877), ("ambassador-snapshot", 8005)]
     reads = ("get", "list", "watch")
     return [
@@ -201,7 +200,7 @@ def _build_gateway(
             rule(["networking.k8s.io"], ["ingresses", "ingressclasses"], *reads),
         ),
         ingress_class("ambassador", "getambassador.io/ingress-controller"),
-        load_balancer(balancer, selector, ports, values["service"]),
+        gateway_service(balancer, selector, values["service"]["ports"], values["service"]),
         service(f"{name}-admin", namespace, selector=labels, ports=admin_ports),
         deployment(name, namespace, template, values["replicaCount"]),
         *_build_budgets(name, namespace, labels, values.part("podDisruptionBudget")),

@@ -15,6 +15,7 @@ from bevel_tui.gateways.chart_versions import CURRENT_HAPROXY, HAPROXY, GatewayC
 from bevel_tui.gateways.common import (
     READINESS_PROBE,
     GatewayDescription,
+    build_port,
     build_source_ranges,
     closing_steps,
     finish_step,
@@ -24,7 +25,7 @@ from bevel_tui.gateways.common import (
     release_step,
     service_annotations,
 )
-from bevel_tui.gateways.manifest_builders import add_placement, cluster_role, ingress_class, load_balancer
+from bevel_tui.gateways.manifest_builders import add_placement, cluster_role, gateway_service, ingress_class
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import (
     build_workload,
@@ -102,7 +103,7 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
         _LONGER_STREAMS, release, replace(release, values={**release.values, "controller": controller})
     )
     release = finish_step(release, manifests(release), behaviours[HAPROXY.name])
-    return (namespace, release, *closing_steps(network, cluster, exposed, SERVICE, release.id))
+    return (namespace, release, *closing_steps(network, cluster, exposed, SERVICE, release.id, is_traffic_local=True))
 
 
 def _describe_earlier_form(release: ReleaseStep, new_keys: Container[str], correction: str = "") -> EarlierForm:
@@ -135,7 +136,8 @@ _WITHOUT_ROOT = {
 def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
     ports = ports_of(endpoints)
     # only the Service lists them, so a new node does not restart the gateway
-    tcp_ports = [{"port": port, "targetPort": port} for port in ports if port not in (80, 443)]
+    tcp_ports = [build_port(cluster, port, port) for port in ports if port not in (80, 443)]
+    hides_own_address = cluster.gateway_address is not None and network.dns_mode(cluster) == "external-dns"
     return {
         "fullnameOverride": NAME,
         "rbac": {"create": True, "security": {"enable": False}},
@@ -151,17 +153,19 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
                 "disable-config-keywords": "*",
                 # 0.16 would also serve the Gateway API's objects of the cluster
                 **({"watch-gateway": "false"} if network.has_current_defaults else {}),
+                # external-dns would create records for the private address in the status of each Ingress
+                **({"update-status": "false"} if hides_own_address else {}),
             },
             "ingressClass": "haproxy",
             "ingressClassResource": {"enabled": True, "default": False},
             "readinessProbe": READINESS_PROBE,
             "service": {
-                "type": "LoadBalancer",
+                "type": cluster.gateway_service,
                 # a DaemonSet has a pod on every node that receives traffic, so the clients' source addresses can be
                 # kept
                 "externalTrafficPolicy": "Local",
-                "httpPorts": [{"port": 80, "targetPort": "http"}] if 80 in ports else [],
-                "httpsPorts": [{"port": 443, "targetPort": "https"}] if 443 in ports else [],
+                "httpPorts": [build_port(cluster, 80, "http")] if 80 in ports else [],
+                "httpsPorts": [build_port(cluster, 443, "https")] if 443 in ports else [],
                 **({"extraPorts": tcp_ports} if tcp_ports else {}),
                 "annotations": service_annotations(network, cluster, endpoints),
                 **build_source_ranges(network),
@@ -207,9 +211,12 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     controller, namespace = step.values["controller"], str(step.namespace)
     service = controller["service"]
     labels = {"app.kubernetes.io/name": NAME, "app.kubernetes.io/instance": step.release}
-    ports = [(f"http-{p['port']}", p["port"], p["targetPort"]) for p in service["httpPorts"]]
-    ports += [(f"https-{p['port']}", p["port"], p["targetPort"]) for p in service["httpsPorts"]]
-    ports += [(f"extra-port-{p['port']}", p["port"], p["targetPort"]) for p in service.get("extraPorts", ())]
+    prefixes = {"httpPorts": "http", "httpsPorts": "https", "extraPorts": "extra-port"}
+    ports = [
+        {"name": f"{prefix}-{port['port']}", **port}
+        for key, prefix in prefixes.items()
+        for port in service.get(key, ())
+    ]
     return (
         service_account(NAME, namespace),
         config_map(NAME, namespace, {"healthz-port": "10253", "stats-port": "1936", **controller.get("config", {})}),
@@ -226,7 +233,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         role(NAME, namespace, [rule([""], ["configmaps", "endpoints"], "get", "create", "update")]),
         role_binding(NAME, namespace, role=NAME, account=NAME),
         ingress_class(controller["ingressClass"], "haproxy-ingress.github.io/controller"),
-        load_balancer(meta(NAME, namespace, labels), labels, ports, service),
+        gateway_service(meta(NAME, namespace, labels), labels, ports, service),
         build_workload("DaemonSet", NAME, namespace, add_placement(_build_pod(labels, step), controller)),
     )
 

@@ -1,4 +1,4 @@
-"""Builders for objects that only gateway charts render: load balancers, cluster roles and IngressClasses."""
+"""Builders for objects that only gateway charts render: their Services, cluster roles and IngressClasses."""
 
 from __future__ import annotations
 
@@ -8,22 +8,20 @@ from bevel_tui.platforms.common.manifest_builders import RBAC, meta
 from bevel_tui.records.objects import MutableObject, Object
 
 
-def load_balancer(
-    metadata: MutableObject, selector: Mapping[str, str], ports: Sequence[tuple[str, int, int | str]], values: Object
+def gateway_service(
+    metadata: MutableObject, selector: Mapping[str, str], ports: Sequence[Object], values: Object
 ) -> MutableObject:
-    """Return a Service of type LoadBalancer. `ports` are (name, port, target), and `values` the chart's ``service``."""
+    """Return the Service that exposes a gateway. `values` are the chart's ``service``."""
     annotations = {"annotations": dict(values["annotations"])} if values["annotations"] else {}
     return {
         "apiVersion": "v1",
         "kind": "Service",
         "metadata": {**metadata, **annotations},
         "spec": {
-            "type": "LoadBalancer",
+            "type": values["type"],
             **{key: values[key] for key in ("externalTrafficPolicy", "loadBalancerSourceRanges") if values.get(key)},
             "selector": dict(selector),
-            "ports": [
-                {"name": key, "port": port, "targetPort": target, "protocol": "TCP"} for key, port, target in ports
-            ],
+            "ports": [{**port, "protocol": "TCP"} for port in ports],
         },
     }
 

@@ -174,7 +174,9 @@ def _convert_detail(item: Step) -> dict[str, object]:
     if isinstance(item, HandoffStep):
         return _convert_handoff(item)
     if isinstance(item, AddressStep):
-        return {"service": object_ref(item.service), "ports": list(item.ports)}
+        node_ports = {str(port): number for port, number in item.node_ports.items()}
+        forwarding = _if_set(public_address=item.public_address, node_ports=node_ports)
+        return {"service": object_ref(item.service), "ports": list(item.ports), **forwarding}
     if isinstance(item, DnsStep):
         names = {"domain": item.domain, "hosts": list(item.hosts), "mode": item.mode, "address_step": item.address_step}
         return {**names, **_if_set(annotate=item.annotate, update=item.update and _convert_update(item.update))}

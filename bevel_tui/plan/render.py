@@ -14,6 +14,7 @@ from itertools import groupby, pairwise
 from bevel_tui.plan import masked_json
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.records.gateways.node_ports import format_forwarding
 from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
@@ -140,6 +141,11 @@ def _render_step(plan: Plan, step: Step, mark: str) -> Iterator[str]:
     yield from _wrap_text(_describe_step(step), f"    {mark} ", indent)
     if isinstance(step, AddressStep):
         yield from _wrap_text(", ".join(_group_ports(step.ports)) or "none", f"{indent}ports: ", indent)
+        if step.node_ports:
+            yield from _wrap_text(f"forward to {step.forwarding_targets}:", indent, indent)
+            yield from (f"{indent}  {run}" for run in format_forwarding(step.node_ports).split(", "))
+        elif step.public_address:
+            yield f"{indent}forward these ports to the address of the Service"
     # every step needs its namespace, so the text does not repeat it
     needs = [
         _shorten_id(plan, need, step.cluster) for need in step.needs if not isinstance(plan.step(need), NamespaceStep)
@@ -158,7 +164,7 @@ def _describe_step(step: Step) -> str:
     if isinstance(step, HandoffStep):
         return _describe_handoff(step) + _describe_border(step)
     if isinstance(step, AddressStep):
-        return f"address of {step.title}"
+        return f"address of {step.title}" + (f": {step.public_address}" if step.public_address else "")
     if isinstance(step, DnsStep):
         return _describe_dns(step)
     if isinstance(step, CheckStep):

@@ -28,8 +28,8 @@ from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Ta
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadEdge, report_as_consequence
-from bevel_tui.records.checks import CheckResult, CheckStatus
-from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.checks import FORWARDED_FACT, SERVICE_TYPE_FACT, CheckResult, CheckStatus
+from bevel_tui.records.steps import AddressStep, Endpoint
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_or_stop, run_tasks, stop_tasks
 
@@ -65,6 +65,7 @@ async def check_cluster(
     timeout: float = 5.0,  # noqa: ASYNC109 - of one attempt, part of the evidence
     retry: float = 0.0,
     service: str = "gateway",
+    gateway: AddressStep | None = None,
     context: str | None = None,
     ttl: int = 300,
     sockets: asyncio.Semaphore | None = None,
@@ -84,6 +85,7 @@ async def check_cluster(
       shorter if the component itself reports the same failure again.
     - `sockets`: limits connections over several clusters.
     - `service` (``namespace/name``), `context`, `ttl`: used only in remedies.
+    - `gateway`: the gateway's step, which has its public address and its node ports.
     - `foreign`: another operator manages the cluster. Its gateway is unknown, so only names and endpoints are
       checked, and failures are warnings.
     - `probes`: the platform's probes, by `Endpoint.probe`. `nodes`: the questions for its nodes about each other.
@@ -92,7 +94,7 @@ async def check_cluster(
       the failures that it causes.
     - `others`: gateways of other clusters, address -> cluster, to recognize a name that leads to the wrong one.
     """
-    remedies = Remedies(domain, tuple(addresses), ttl, service, context)
+    remedies = Remedies(domain, tuple(addresses), ttl, service, context, gateway)
     run = _ClusterChecks(
         cluster=cluster,
         ports=None if service_ports is None else tuple(service_ports),
@@ -112,7 +114,9 @@ async def check_cluster(
         remedies=remedies,
         names=NameChecks(domain, tuple(addresses), resolver, remedies, {} if others is None else others),
     )
-    run.objects = ObjectChecks(edge, run.edge, tuple(addresses), kubectl(context))
+    # the status of an Ingress never has the public address
+    own_addresses = () if remedies.is_forwarded else tuple(addresses)
+    run.objects = ObjectChecks(edge, run.edge, own_addresses, kubectl(context))
     async with run_tasks(run.all(endpoints)) as (work,):
         while (result := await run.results.get()) is not None:
             yield result
@@ -385,15 +389,14 @@ class _ClusterChecks:
     # ------------------------------------------------------------ single attempts
 
     async def _check_address(self) -> CheckOutcome:
+        evidence = (f"Service {self.remedies.service}",)
         if self.names.addresses:
-            return CheckOutcome(
-                "ok", f"the gateway has {' '.join(self.names.addresses)}", (f"Service {self.remedies.service}",)
-            )
+            facts = {FORWARDED_FACT: "true"} if self.remedies.is_forwarded else {}
+            return CheckOutcome("ok", f"the gateway has {' '.join(self.names.addresses)}", evidence, facts=facts)
         summary = "the gateway has no address" if self.ports is not None else "the gateway's Service does not exist"
         code = "lb-no-address" if self.ports is not None else "lb-no-service"
-        return CheckOutcome(
-            "failed", summary, (f"Service {self.remedies.service}",), self.remedies.address(), code=code
-        )
+        facts = {SERVICE_TYPE_FACT: "NodePort"} if self.remedies.uses_node_ports else {}
+        return CheckOutcome("failed", summary, evidence, self.remedies.address(), code=code, facts=facts)
 
     async def _check_port(self, port: int) -> CheckOutcome:
         ports = self.ports or ()

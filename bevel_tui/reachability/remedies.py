@@ -6,15 +6,34 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from bevel_tui.reachability.dns_records import records, zone_line
-from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, describe_unpublishable
+from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, describe_unpublishable, is_private
 from bevel_tui.reachability.protocols.streams import FailureKind
-from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.steps import AddressStep, Endpoint
 from bevel_tui.records.text.shell import kubectl
 
 NO_AUTHORITY_REMEDY = (
     "Allow outgoing DNS traffic (port 53, UDP and TCP) to the zone's name servers, or add one of the zone's servers to "
     "dns.resolvers in the preset."
 )
+
+
+def _advise_forwarding(gateway: AddressStep, port: int) -> str:
+    if node_port := gateway.node_ports.get(port):
+        return f"Check that {gateway.public_address} forwards port {port} to port {node_port} of {gateway.forwarding_targets}"
+    return f"Check that {gateway.public_address} forwards port {port} to the address of the gateway's Service"
+
+
+def advise_nat(gateway: AddressStep | None, addresses: Sequence[str], answered: Sequence[str]) -> str:
+    """Return the hint for a record that may be right, because the gateway's own `addresses` are private. Empty otherwise."""
+    if gateway is None or gateway.address or gateway.public_address or not answered or not addresses:
+        return ""
+    if not all(map(is_private, addresses)):
+        return ""
+    setting = "gateway_address" if gateway.needs else "existing_gateway.address"
+    return (
+        f"If {answered[0]} forwards to the gateway (NAT or your own load balancer), keep the record, and set "
+        f"clusters[].{setting} to that address in the preset."
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +46,17 @@ class Remedies:
     ttl: int
     service: str
     context: str | None
+    gateway: AddressStep | None = None
+
+    @property
+    def is_forwarded(self) -> bool:
+        """Whether the user's router or load balancer is in front of the gateway."""
+        return self.gateway is not None and self.gateway.public_address is not None
+
+    @property
+    def uses_node_ports(self) -> bool:
+        """Whether the gateway should have node ports instead of a load balancer."""
+        return self.gateway is not None and bool(self.gateway.node_ports)
 
     @property
     def _kubectl(self) -> str:
@@ -39,9 +69,12 @@ class Remedies:
 
     def address(self) -> str:
         """The load balancer has no address."""
+        if self.uses_node_ports:
+            return f"Deploy again to give the gateway its node ports, or check its Service: {self._kubectl} get {self._service}."
         return (
             f"Check the Service's events: {self._kubectl} describe {self._service}. If the cluster has no load "
-            "balancer, set one up (MetalLB, `minikube tunnel` or a cloud provider's controller)."
+            "balancer, set one up (MetalLB, `minikube tunnel` or a cloud provider's controller), or use node ports "
+            "(clusters[].gateway_service)."
         )
 
     def port(self, port: int) -> str:
@@ -54,7 +87,9 @@ class Remedies:
 
     def replace(self, host: str, answered: Sequence[str]) -> str:
         """A DNS record leads to another target."""
-        return f"Replace the record {' '.join(answered)} with: {self.records(host)}"
+        remedy = f"Replace the record {' '.join(answered)} with: {self.records(host)}"
+        hint = advise_nat(self.gateway, self.addresses, answered)
+        return f"{hint} Otherwise: {remedy}" if hint else remedy
 
     def records(self, host: str, addresses: Sequence[str] | None = None) -> str:
         """The records for a host as lines of a zone file, for all addresses of the gateway or for these."""
@@ -84,6 +119,8 @@ class Remedies:
     def probe(self, kind: FailureKind, endpoint: Endpoint, *, is_host_rejected: bool = False) -> str:
         """A probe through the gateway failed. The sentence contains `command`."""
         run = self.command(kind, endpoint)
+        if kind in ("refused", "timeout", "unreachable") and self.gateway is not None and self.is_forwarded:
+            return f"{_advise_forwarding(self.gateway, endpoint.port)}, and that the gateway's pods are running: {run}."
         match kind:
             case "refused":
                 return f"Check whether the gateway's pods are running and listening on port {endpoint.port}: {run}."

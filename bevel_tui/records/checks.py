@@ -49,6 +49,8 @@ class CheckResult(BaseModel):
 #: the start of a key in the `facts` of a ``cluster-path`` result; the host name follows. The value has three words: what
 #: the pod found for DNS, TCP and TLS. ``ok`` is a success, ``-`` was not tested, any other word names a failure
 HOST_FACT = "host "
+#: facts of `lb-address`: the user's router is in front of the gateway; the type that its Service should have, if not LoadBalancer
+FORWARDED_FACT, SERVICE_TYPE_FACT = "forwarded", "service-type"
 _DEFAULT_PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
 
 

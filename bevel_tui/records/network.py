@@ -35,6 +35,10 @@ BEVEL_DEFAULTS: Final = 2024
 CURRENT_DEFAULTS: Final = 2026
 Defaults = Literal[2024, 2026]
 
+#: the alternative to source ranges for a gateway with node ports
+NODE_PORT_FIREWALL = "restrict the sources in your own firewall, for both the public address and the node ports"
+
+_Port = Annotated[int, Field(ge=1, le=65535)]
 _Roles = TypeVar("_Roles", bound=Model)
 
 
@@ -132,6 +136,21 @@ class Cluster(Model):
         {},
         description="Annotations for the installed gateway's Service. With some providers, you can use annotations to reserve an address.",
     )
+    gateway_service: Literal["LoadBalancer", "NodePort"] = Field(
+        "LoadBalancer",
+        description="Type of the installed gateway's Service. With `NodePort`, your own router or load balancer forwards the "
+        "gateway's ports from `gateway_address` to the nodes. `bevel-tui plan` lists the ports.",
+    )
+    gateway_address: IPv4 | DnsName | None = Field(
+        None,
+        description="Public IPv4 address or host name of the installed gateway, if it is behind NAT or your own load balancer. "
+        "DNS records point to it. Default: the address of the gateway's Service.",
+    )
+    gateway_node_ports: dict[Annotated[str, Field(pattern=r"^[1-9][0-9]{0,4}$")], _Port] = Field(
+        {},
+        description="Replacements for node ports that are taken, as a map from the outside port to the node port. "
+        "Default: 30000 plus the outside port modulo 2000.",
+    )
     public_ip: IPv4 | None = Field(
         None,
         description=(
@@ -141,6 +160,11 @@ class Cluster(Model):
     )
     dns: DnsMode | None = Field(None, description="DNS mode for this cluster. Overrides dns.mode.")
     pods: Pods = Field(Pods(), description="Settings for the pods in this cluster. They override those of the network.")
+
+    @property
+    def uses_node_ports(self) -> bool:
+        """Whether the gateway that bevel-tui installs has node ports instead of a load balancer."""
+        return self.gateway_service == "NodePort"
 
     @model_serializer(mode="wrap")
     def _write_auto(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
@@ -406,7 +430,7 @@ class Organization(Model):
         {},
         description="Names of existing Helm releases, as a map from bevel-tui's release name to the name in the cluster.",
     )
-    release_ports: dict[Name, Annotated[int, Field(ge=1, le=65535)]] = Field(
+    release_ports: dict[Name, _Port] = Field(
         {},
         description="Gateway p2p ports for existing nodes, as a map from the release name in the cluster to its port.",
     )

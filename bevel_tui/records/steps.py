@@ -458,6 +458,17 @@ class AddressStep(Step):
     address: str | None = None
     #: a Service of the network that tells external-dns the names and the address, because a Gateway is never changed
     names_service: ObjectRef | None = None
+    #: the router or load balancer in front of an installed gateway; clients use it instead of the Service's own address
+    public_address: str | None = None
+    #: the node port of each of `ports`; empty with a load balancer
+    node_ports: Mapping[int, int] = field(default_factory=dict, hash=False)
+    #: only nodes with a gateway pod respond on the node ports (``externalTrafficPolicy: Local``)
+    is_traffic_local: bool = False
+
+    @property
+    def forwarding_targets(self) -> str:
+        """The machines that respond on the node ports."""
+        return "the nodes that run a gateway pod" if self.is_traffic_local else "any of the cluster's nodes"
 
     @property
     def annotated_service(self) -> ObjectRef:

@@ -16,6 +16,8 @@ from pydantic import ValidationError
 
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.text import address_names
+from bevel_tui.sandbox.gateway.forwarder import list_public_addresses, resolve_public_name
 from bevel_tui.sandbox.gateway.routes import gateway_services
 from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -78,6 +80,9 @@ class DnsAdministrator:
                     self.world.names.add_address_zone(network.dns.service)
                 elif cluster.domain and network.gateway.type != "none":
                     self.world.names.add_zone(cluster.domain)
+                if (name := cluster.gateway_address) and not address_names.is_ipv4(name):
+                    self.world.names.add_zone(name)
+                    self.world.names.set(name, "A", (resolve_public_name(site),))
             if change != "DELETED":
                 self.update_records(site)
 
@@ -105,7 +110,11 @@ class DnsAdministrator:
             services = [service] if service else []
         else:
             services = gateway_services(site, kind)
-        return tuple(address for service in services for address in balancer_addresses(service))
+        return tuple(
+            address
+            for service in services
+            for address in list_public_addresses(site, service) or balancer_addresses(service)
+        )
 
     async def _type_records(self, domain: str, gateway_addresses: tuple[str, ...], ttl: int) -> None:
         await self.world.clock.sleep(TYPING_SECONDS)

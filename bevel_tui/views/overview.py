@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.diagnosis.relations.network_presence import is_stopped
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.views import object_health
@@ -285,8 +286,9 @@ def _gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[st
         if endpoint.cluster == cluster.cluster and endpoint.gateway
     )
     addresses: list[str] = []
-    for namespace, _, service in (name.partition("/") for name in names):
-        addresses += object_health.list_addresses(KubeService(cluster.find("Service", namespace, service)))
+    for namespace, _, service_name in (name.partition("/") for name in names):
+        service = KubeService(cluster.find("Service", namespace, service_name))
+        addresses += announced(service, *TARGETS) or object_health.list_addresses(service)
     return tuple(addresses)
 
 

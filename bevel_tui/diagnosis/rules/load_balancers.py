@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.object_fields import (
 from bevel_tui.diagnosis.preflight.facts import read_snapshot
 from bevel_tui.diagnosis.preflight.load_balancer import INSTALL_BALANCER, explain_port_conflict, list_service_lb_pods
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program
+from bevel_tui.records.checks import SERVICE_TYPE_FACT
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -71,7 +72,14 @@ def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
         cluster = snapshot.cluster(check.cluster)
         namespace, _, name = check.target.partition("/")
         service = cluster.find("Service", namespace, name) if cluster and check.code == "lb-no-address" else None
-        if cluster is None or service is None or (service_type := service.type) == "LoadBalancer":
+        wanted = check.facts.get(SERVICE_TYPE_FACT, "LoadBalancer")
+        if cluster is None or service is None or (service_type := service.type) == wanted:
+            continue
+        if wanted == "NodePort":
+            cause = f"The gateway's Service {name} has the type {service_type} instead of NodePort."
+            yield locate(cluster, "Service", service).report(
+                "SVC-LBPEND", cause, "Deploy again to restore its node ports."
+            )
             continue
         yield locate(cluster, "Service", service).report(
             "SVC-LBPEND",

@@ -248,7 +248,8 @@ def _note_lost_cluster(writing: YamlWriting, path: YamlPath, cluster: Cluster) -
         writing.lose((*path, "provider"), f"Bevel's schema {lack}; the file uses minikube")
     if cluster.domain and writing.network.gateway.type == "none" and not by_address:
         writing.lose((*path, "domain"), "it has no effect without a gateway")
-    for name in _list_stated(cluster, "storage", "existing_gateway", "gateway_annotations", "dns", "pods"):
+    gateway_fields = ("gateway_annotations", "gateway_service", "gateway_address", "gateway_node_ports")
+    for name in _list_stated(cluster, "storage", "existing_gateway", *gateway_fields, "dns", "pods"):
         writing.lose((*path, name), "Bevel's playbooks have no such setting")
     if cluster.public_ip and not by_address:
         writing.lose((*path, "public_ip"), "the nodes use DNS names, not IP addresses")

@@ -16,6 +16,7 @@ from bevel_tui.network.rules import (
     dns_vault_charts,
     exposure,
     gateway,
+    gateway_address,
     load_balancers,
     names,
     organizations,
@@ -32,7 +33,18 @@ Rule = Callable[[Network], Iterator[PresetProblem]]
 def list_rules(platform_name: str) -> tuple[Rule, ...]:
     """The rules for a platform, in the display order of their problems."""
     own = platform(platform_name).rules()
-    subjects = (load_balancers, gateway, clusters, organizations, names, own, dns_vault_charts, exposure, pods)
+    subjects = (
+        load_balancers,
+        gateway,
+        gateway_address,
+        clusters,
+        organizations,
+        names,
+        own,
+        dns_vault_charts,
+        exposure,
+        pods,
+    )
     return tuple(rule for subject in subjects for rule in subject.RULES)
 
 

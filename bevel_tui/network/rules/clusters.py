@@ -56,13 +56,13 @@ def check_storage(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_addresses(network: Network) -> Iterator[PresetProblem]:
-    """Only platforms whose nodes connect by IP address use the field `address`."""
+    """Only platforms whose nodes connect by IP address use the field `public_ip`."""
     if platform(network.platform.type).nodes_by_address:
         return
     for i, cluster in enumerate(network.clusters):
         if cluster.public_ip is not None:
             users = ", ".join(record.title for record in PLATFORMS.values() if record.nodes_by_address)
-            message = f"only {users} uses IP addresses; other platforms use DNS names"
+            message = f"only {users} uses `public_ip`; if the gateway is behind NAT or your own load balancer, set `gateway_address` instead"
             yield warning("public-ip-unused", ("clusters", i, "public_ip"), message)
 
 

@@ -373,6 +373,9 @@ class Draft:
             entry.pop("domain", None)
         if self.gateway == "none":
             entry.pop("gateway_annotations", None)
+        if self.gateway == "none" or self.list_existing_keys(index):
+            for key in ("gateway_service", "gateway_address", "gateway_node_ports"):
+                entry.pop(key, None)
         is_mapping = isinstance(entry.get("gateway_annotations", {}), dict)  # not while the user types the first key
         if is_mapping and self.asks_for_scheme(index) and self.get((SWITCH, "scheme", index)) == "internal":
             internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true", AWS_TARGETS: OWN_SOURCE}
@@ -388,6 +391,8 @@ class Draft:
         """Whether a cluster gets a new load balancer of EKS, whose scheme no annotation decides."""
         row = self.facts(index)
         if self.gateway == "none" or self.list_existing_keys(index) or (row and self.get(("name",)) in row.networks):
+            return False
+        if self.find_answer(("clusters", index, "gateway_service")) == "NodePort":
             return False
         annotations = self.find_answer(("clusters", index, "gateway_annotations")) or {}
         return self.get(("clusters", index, "provider")) == "aws" and not has_aws_scheme(annotations)

@@ -29,6 +29,8 @@ _LABELS = {
     "cli": "CLI",
     "context": "Context",
     "dns": "DNS mode",
+    "gateway_address": "Public address",
+    "gateway_service": "Service type",
     "ipfs": "IPFS nodes",
     "key": "TSIG key",
     "key_algorithm": "TSIG algorithm",

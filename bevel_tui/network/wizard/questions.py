@@ -127,11 +127,23 @@ def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
         for key in keys:
             yield field(("clusters", index, "existing_gateway", key), advanced=key == "ingress_class")
     elif draft.gateway != "none":
+        yield from _ask_for_public_address(draft, index)
         yield field(("clusters", index, "gateway_annotations"), advanced=True)
     if draft.asks_for_scheme(index):
         yield replace(_new_switch("scheme", "Load balancer"), path=(SWITCH, "scheme", index))
     if draft.by_address:
         yield field(("clusters", index, "public_ip"))
+
+
+def _ask_for_public_address(draft: Draft, index: int) -> Iterator[Field]:
+    """Both questions are advanced settings, unless the cluster seems to need them or they have an answer."""
+    row = draft.facts(index)
+    service_path, address_path = ("clusters", index, "gateway_service"), ("clusters", index, "gateway_address")
+    has_node_ports = draft.get(service_path) == "NodePort"
+    lacks_balancer = row is not None and row.load_balancer is False
+    yield field(service_path, advanced=not (lacks_balancer or has_node_ports))
+    may_be_behind_nat = lacks_balancer
+    yield field(address_path, advanced=not (has_node_ports or may_be_behind_nat or draft.get(address_path)))
 
 
 #: the answers to the question who may connect, the safest first

@@ -9,7 +9,8 @@ from bevel_tui.operations.export.handoffs import outgoing_file, slug
 from bevel_tui.operations.export.manual_steps import by_hand, find_holds
 from bevel_tui.operations.export.releases import ExportPlan, ExportTarget, list_open_values, release_folder
 from bevel_tui.platforms.registry import node_keys
-from bevel_tui.records.steps import DnsStep, HandoffStep, KeysStep
+from bevel_tui.records.gateways.node_ports import describe_forwarding
+from bevel_tui.records.steps import AddressStep, DnsStep, HandoffStep, KeysStep
 from bevel_tui.records.text.shell import kubectl
 
 TITLES = {"flux": "Flux", "argocd": "Argo CD", "helmfile": "helmfile"}
@@ -63,6 +64,7 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
         "The exported files contain no secrets.\n",
         _NEEDS[engine],
         *_explain_gateways(export_plan, target),
+        *_explain_forwarding(export_plan),
         *_explain_records(export_plan),
         *_explain_gaps(export_plan),
         *_explain_secrets(export_plan, target),
@@ -100,6 +102,13 @@ def _files_of_gateway(export_plan: ExportPlan, engine: str, cluster: str) -> lis
     folder = f"clusters/{cluster}"
     releases = [f"{folder}/releases/{step.namespace}-{step.release}.yaml" for step in steps]
     return [f"{folder}/00-namespaces.yaml", f"{folder}/01-source.yaml", *releases]
+
+
+def _explain_forwarding(export_plan: ExportPlan) -> list[str]:
+    gateways = [step for step in export_plan.plan.steps if isinstance(step, AddressStep) and step.public_address]
+    if not gateways:
+        return []
+    return ["## Ports to forward\n", *(f"- {describe_forwarding(step)}." for step in gateways), ""]
 
 
 def _explain_records(export_plan: ExportPlan) -> list[str]:

@@ -23,6 +23,7 @@ from bevel_tui.plan.decide import (
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.listener_names import name_listeners
+from bevel_tui.plan.decide.node_ports import compare_shared_gateways
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removals import describe_staying_releases
 from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
@@ -83,6 +84,7 @@ def _judge_shared_gateways(proposal: Proposal, shared: shared_gateways.OtherNetw
     """Warn of settings that a shared gateway ignores. Raises BevelError if it cannot serve the network."""
     steps, name = proposal.installed_steps, proposal.network.name
     shared_gateways.refuse_taken_ports(steps, shared)
+    proposal = proposal.add_notices(compare_shared_gateways(steps, shared, name))
     shared_gateways.refuse_unenforced_ranges(steps, shared, name)
     texts = shared_gateways.describe_ignored_annotations(steps, shared, name)
     return proposal.add_notices(Notice(level="warning", text=text, code="gateway-annotations-differ") for text in texts)

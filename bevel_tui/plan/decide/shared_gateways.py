@@ -254,7 +254,7 @@ def refuse_unenforced_ranges(steps: Iterable[Step], shared: OtherNetworks, netwo
     problems = []
     for step in _select_own_gateways(steps):
         releases = {network: step, **_find_other_releases(step, shared)}
-        wishes = {name: _find_source_ranges(release.values) for name, release in releases.items()}
+        wishes = {name: find_source_ranges(release.values) for name, release in releases.items()}
         owner = shared.owner(step, network) if shared.owner(step, network) in wishes else network
         problems += [
             f"cluster {step.cluster}: network {name} allows only {', '.join(ranges)}, but the gateway follows network "
@@ -299,7 +299,7 @@ def _find_annotations(values: object) -> set[tuple[str, str]]:
     return own.union(*map(_find_annotations, values.values()))
 
 
-def _find_source_ranges(values: object) -> tuple[str, ...]:
+def find_source_ranges(values: object) -> tuple[str, ...]:
     """Return the allowed sources in the values of a gateway. The Service's field overrides its annotation."""
     if not isinstance(values, Mapping):
         return ()
@@ -308,7 +308,7 @@ def _find_source_ranges(values: object) -> tuple[str, ...]:
     if isinstance(text := values.get(_RANGES_ANNOTATION), str):
         with contextlib.suppress(ValueError):  # Kubernetes refuses such a Service
             return tuple(str(ip_network(part.strip(), strict=False)) for part in text.split(","))
-    return next(filter(None, map(_find_source_ranges, values.values())), ())
+    return next(filter(None, map(find_source_ranges, values.values())), ())
 
 
 def _gateways_by_domain(steps: Iterable[Step]) -> dict[str, ObjectRef]:

@@ -327,7 +327,8 @@ class _IndyPlanner(NetworkPlanner):
     def public_ip(self, organization: Organization) -> str | ClusterFact:
         """The IP address of an organization's stewards: from the preset, or else a fact that its cluster provides."""
         fact = ClusterFact("gateway-address" if self.exposed else "node-address", cluster=organization.cluster)
-        return self.network.cluster(organization.cluster).public_ip or fact
+        cluster = self.network.cluster(organization.cluster)
+        return cluster.public_ip or cluster.gateway_address or fact
 
     def address_needs(self, organizations: Iterable[Organization]) -> tuple[str, ...]:
         """The steps that find the addresses of the gateways in front of these organizations' stewards."""

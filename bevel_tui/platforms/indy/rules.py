@@ -82,7 +82,7 @@ def check_addresses(network: Network) -> Iterator[PresetProblem]:
                     f"clusters {first_cluster} and {cluster.name} have the same address, so the same ports would route to "
                     "stewards in both clusters",
                 )
-        elif needed.get(cluster.name):
+        elif needed.get(cluster.name) and cluster.gateway_address is None:
             yield from _report_missing_address(network, i)
 
 

@@ -17,6 +17,7 @@ from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.zones import ZoneFacts
 from bevel_tui.reachability.dns_records import leads_there, normalize_address, normalize_addresses
+from bevel_tui.reachability.gateway_addresses import is_private
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.checks import CheckStatus
 from bevel_tui.records.problem import Problem
@@ -164,6 +165,9 @@ class NameChecks:
         fault = await self._find_target_fault(way, is_from_hosts_file=lookup.source == "hosts-file")
         if fault is None:
             return CheckOutcome("ok", f"{host} resolves to the gateway", evidence, addresses=answered)
+        is_local_answer = lookup.source in ("private-zone", "hosts-file", "pods") and all(map(is_private, answered))
+        if self.remedies.is_forwarded and is_local_answer:  # the connection checks show whether it is the gateway's
+            return CheckOutcome("ok", f"{host} resolves to a private address (split DNS)", evidence, addresses=answered)
         if self.resolver.is_in_hosts_file(host):
             line = f"{' '.join((behind or self.addresses)[:1])} {host}"
             fault = replace(fault, remedy=f"Add {line} to {self.resolver.hosts_file} on this machine.")

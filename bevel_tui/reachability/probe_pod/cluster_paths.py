@@ -16,7 +16,7 @@ from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import is_ip, normalize_addresses
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog, Try
-from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.checks import FORWARDED_FACT, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text import address_names
@@ -39,9 +39,12 @@ class LocalResults:
     ports: dict[str, set[int]] = field(default_factory=dict)
     dead: set[str] = field(default_factory=set)
     problems: list[CheckResult] = field(default_factory=list)
+    #: the user's router or load balancer is in front of the gateway
+    is_forwarded: bool = False
 
     def add(self, result: CheckResult) -> None:
         """Note what one result of this machine says."""
+        self.is_forwarded |= FORWARDED_FACT in result.facts
         if result.id == "dns-address" and result.status in ("ok", "warning"):
             self.addresses[result.target] = tuple(result.facts.get("addresses", "").split())
         if result.id == "tls-handshake" and "certificate" in result.facts:
@@ -241,7 +244,8 @@ def _judge_path(
         reason = here.problems[0].summary if here.problems else "the cluster exposes no endpoints"
         return CheckOutcome("skipped", f"not checked: {reason}")
     wrong, remarks = troubles_by_path[report.cluster, to]
-    if remarks and not wrong:
+    may_use_private_address = here.is_forwarded and report.cluster == to
+    if remarks and not wrong and not may_use_private_address:
         summary = f"pods in {report.cluster} can reach {to}, but at different addresses than this machine uses"
         remedy = (
             "No action is needed if you use split-horizon DNS or a private load balancer. "
@@ -259,6 +263,11 @@ def _judge_path(
     summary = _describe_failure(pattern, report.cluster, to, wrong, sharing)
     evidence = (*(trouble.words for trouble in wrong), *remarks)
     remedy, command = _choose_remedy(pattern, report, to, wrong), _choose_command(pattern, report, wrong)
+    if pattern == "hairpin" and here.is_forwarded:
+        remedy = (
+            "Enable hairpin NAT (NAT loopback) on the router, so that it also forwards connections from inside. Or use split "
+            f"DNS: in the DNS of cluster {to}, resolve these names to the gateway's ClusterIP (docs/reference/reachability.md)."
+        )
     return CheckOutcome("failed", summary, evidence, remedy, code=f"path-{pattern}", command=command)
 
 

@@ -7,10 +7,12 @@ unprivileged ports and split networks use it. Evidence shows the redirection.
 from __future__ import annotations
 
 import asyncio
+import errno
 import socket
 import ssl
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from ipaddress import ip_address
 
 from bevel_tui.reachability.gateway_addresses import is_ip
 
@@ -44,6 +46,10 @@ class Dialer:
         address, mapped = self.route(host, port)
         if self.is_simulated and not is_ip(address):
             raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+        if (
+            self.is_simulated and not ip_address(address).is_loopback
+        ):  # a preset may state the address of a real gateway
+            raise ConnectionRefusedError(errno.ECONNREFUSED, "Connection refused")
         return await asyncio.wait_for(
             asyncio.open_connection(address, mapped, ssl=tls, server_hostname=server_name if tls is not None else None),
             timeout,

@@ -37,6 +37,15 @@ def is_example(domain: str | None) -> bool:
     return domain is not None and any(f".{domain}".endswith(f".{example}") for example in _EXAMPLES)
 
 
+def is_ipv4(text: str) -> bool:
+    """Whether a text is an IPv4 address."""
+    try:
+        IPv4Address(text)
+    except AddressValueError:
+        return False
+    return True
+
+
 def make_domain(address: str, service: str) -> str:
     """Return the domain that leads to an IPv4 address."""
     return f"{address.replace('.', '-')}.{service}"

@@ -17,6 +17,7 @@ from bevel_tui.records.gateways.listeners import list_parents
 from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Pod
 from bevel_tui.sandbox.gateway.controller import find_certificate, find_gateway, judge_route
+from bevel_tui.sandbox.gateway.forwarder import list_public_addresses
 from bevel_tui.sandbox.workloads.pod_requirements import command_of
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import balancer_addresses, selected_pods, target_port
@@ -75,7 +76,7 @@ def controller_kind(pod: Object) -> Kind | None:
 
 
 def find_doors(site: Site) -> list[OpenPort]:
-    """All open ports: those of LoadBalancer Services with an address and a Ready controller, and node ports."""
+    """All open ports: those of LoadBalancer Services with an address and a Ready controller, forwarded ones, and node ports."""
     open_doors = node_doors(site)
     for gateway in site.view.read_all("Gateway"):
         name = f"{gateway.namespace}/{gateway.name}"
@@ -83,14 +84,15 @@ def find_doors(site: Site) -> list[OpenPort]:
         for entry in gateway.status.parts("addresses"):
             open_doors += [OpenPort(entry["value"], port, "gateway-api", port, name) for port in ports]
     for service in site.view.all("Service"):
-        if service["spec"].get("type") != "LoadBalancer" or service["metadata"].get("deletionTimestamp"):
+        addresses = dict.fromkeys([*balancer_addresses(service), *list_public_addresses(site, service)])
+        if not addresses or service["metadata"].get("deletionTimestamp"):
             continue
         pods = [(pod, kind) for pod in endpoint_pods(site, service) if (kind := controller_kind(pod))]
         if not pods:
             continue
         pod, kind = pods[0]
         haproxy_ports = {80, 443, *(route.port for route in read_routes("Ingress", site.view.all("Ingress")))}
-        for address in balancer_addresses(service):
+        for address in addresses:
             for entry in service["spec"].get("ports") or ():
                 target = target_port(entry, pod)
                 if entry.get("protocol", "TCP") != "TCP" or target is None:
@@ -129,11 +131,11 @@ def node_target(view: WatchCache, port: int) -> RouteBackend | None:
 
 
 def gateway_services(site: Site, kind: str) -> list[MutableObject]:
-    """The LoadBalancer Services of gateways of one kind, Ready or not, in which an administrator looks for the address."""
+    """The exposed Services of gateways of one kind, Ready or not, in which an administrator looks for the address."""
     return [
         service
         for service in site.view.all("Service")
-        if service["spec"].get("type") == "LoadBalancer"
+        if service["spec"].get("type") in ("LoadBalancer", "NodePort")
         and any(controller_kind(pod) == kind for pod in selected_pods(site.view, service))
     ]
 

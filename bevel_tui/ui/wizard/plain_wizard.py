@@ -27,7 +27,9 @@ from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.network.wizard.summary import summarize_section
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.gateways.node_ports import describe_forwarding
 from bevel_tui.records.preset_problem import YamlPath, format_path
+from bevel_tui.records.steps import AddressStep
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
@@ -251,6 +253,8 @@ class PlainWizard:
     def _is_essential(self, field: Field) -> bool:
         if name_field(field.path) in _ESSENTIAL:
             return True
+        if name_field(field.path) in ("clusters.gateway_service", "clusters.gateway_address") and not field.advanced:
+            return True
         return any(problem.severity == "error" for problem in self.setup.draft.judge().at(field.path))
 
     def _ask_fields(self, section: questions.Section, is_wanted: Callable[[Field], bool]) -> None:
@@ -382,6 +386,9 @@ class PlainWizard:
             self.ask.write_line((setup.text() or "") if has_room_for_comments else setup.plain_text())
             plan = api.plan(judgement.network)
             self.ask.write_line(f"The plan has {len(plan.steps)} steps in {' and '.join(plan.clusters)}.")
+            for step in plan.steps:
+                if isinstance(step, AddressStep) and step.public_address:
+                    self.ask.write_line(f"{describe_forwarding(step)}.")
         if file_settings := questions.unasked(setup.draft):
             self.ask.write_line(f"Settings that you can change in the file: {', '.join(file_settings)}")
         for problem in judgement.problems:

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from textual.content import Content
 
+from bevel_tui.records.gateways.node_ports import describe_forwarding
 from bevel_tui.records.steps import AddressStep, DnsStep, HandoffStep, KeysStep, ReleaseStep, SecretStep, Step
 from bevel_tui.ui.themes import join_lines
 from bevel_tui.views.state_labels import Line, few, plural
@@ -81,8 +82,9 @@ def _step_name(step: Step) -> str:
 
 def list_firewall_tasks(plan: Plan) -> list[str]:
     """The ports that the user must open, with one sentence for the clusters that have the same ones."""
-    ports = {step.cluster: step.ports for step in plan.steps if isinstance(step, AddressStep)}
-    tasks = []
+    gateways = [step for step in plan.steps if isinstance(step, AddressStep)]
+    ports = {step.cluster: step.ports for step in gateways}
+    tasks = [describe_forwarding(step) for step in gateways if step.public_address]
     for opened in dict.fromkeys(ports.values()):
         names = [name for name in ports if ports[name] == opened]
         clusters = f"all {len(names)} clusters" if len(names) == len(ports) > 2 else few(names)

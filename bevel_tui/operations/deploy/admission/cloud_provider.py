@@ -74,7 +74,11 @@ def judge_provider(running: Running, network: Network, releases: Sequence[Planne
     if provider == "plain" and not nodes and cluster.provider == "aws":
         provider = "EKS"
     problems = list(_check_domain(network, cluster, provider)) if network.probe.admission else []
-    if provider == "EKS" and any(step.id == gateway_ready_id(cluster.name) for step in new_steps):
+    if (
+        provider == "EKS"
+        and not cluster.uses_node_ports
+        and any(step.id == gateway_ready_id(cluster.name) for step in new_steps)
+    ):
         is_internal = is_eks_auto_mode(nodes) or not server.groups.isdisjoint((_CONTROLLER, _AUTO_MODE))
         problems += _check_scheme(cluster, is_internal=is_internal)
         problems += _check_hairpin(cluster, has_controller=_CONTROLLER in server.groups)

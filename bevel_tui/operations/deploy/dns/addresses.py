@@ -6,7 +6,6 @@ is created and must never change. The checks at the end compare both.
 
 from __future__ import annotations
 
-import ipaddress
 import json
 from collections.abc import Iterable
 from contextlib import suppress
@@ -23,6 +22,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import JsonView, KubeObject
 from bevel_tui.records.steps import AddressStep, ClusterFact, Endpoint, ObjectRef, Recorded
+from bevel_tui.records.text.address_names import is_ipv4
 
 if TYPE_CHECKING:  # `status` reads addresses without a run
     from bevel_tui.clusters.cluster_values import AddressOf
@@ -87,15 +87,6 @@ async def node_addresses(client: ClusterClient) -> tuple[str, ...]:
         if node_address is not None:
             ipv4_addresses.append(node_address)
     return tuple(ipv4_addresses)
-
-
-def is_ipv4(text: str) -> bool:
-    """Whether a text is an IPv4 address."""
-    try:
-        ipaddress.IPv4Address(text)
-    except ValueError:
-        return False
-    return True
 
 
 async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient, plan: Plan) -> tuple[Endpoint, ...]:

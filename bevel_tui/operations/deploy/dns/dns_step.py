@@ -34,6 +34,7 @@ from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.reachability.dns.wait import GateState
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
+from bevel_tui.reachability.remedies import advise_nat
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import DnsReady, DnsWaiting
@@ -157,10 +158,17 @@ class _RecordWait:
             )
         )
 
+    def _advise_nat(self, state: GateState) -> str:
+        gateway = get_gateway_of(self._ctx.plan.steps, self._step)
+        return advise_nat(gateway, self._ctx.progress.gateway_addresses.get(gateway.id, ()), state.elsewhere)
+
     async def _report_obstacle(self, state: GateState) -> None:
         ctx, step = self._ctx, self._step
         obstacle = await find_dns_obstacle(ctx.tools.reach, ctx.access(step), ctx.plan, step)
-        self._remedy = (obstacle and obstacle.remedy) or ""
+        self._remedy = (obstacle and obstacle.remedy) or self._advise_nat(state)
+        if obstacle is None and self._remedy and self._remedy not in self._warnings:
+            self._warnings.add(self._remedy)
+            ctx.notify(step, f"DNS: {self._remedy}")
         if obstacle is not None and (warning := _NUMBERED_WORD.sub("", obstacle.summary)) not in self._warnings:
             self._warnings.add(warning)
             ctx.warn(step, f"DNS: {obstacle.summary}. {self._remedy}".strip())
@@ -181,7 +189,8 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
             behind=dict(state.behind),
         )
     )
-    if state.is_hidden:
+    # behind NAT, a private zone with the private address is split DNS; the checks find out whether it works
+    if state.is_hidden and get_gateway_of(ctx.plan.steps, step).public_address is None:
         text = f"Correct {state.waiting_for}. Pods that use this zone do not reach the gateway either."
         ctx.warn(step, text, code="dns-split-horizon")
     if state.is_only_inside:

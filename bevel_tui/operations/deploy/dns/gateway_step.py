@@ -5,13 +5,15 @@ from __future__ import annotations
 import json
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.gateway_service import convert_to_service, read_gateway_service
+from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.network.rules.load_balancers import describe_ended_tls
+from bevel_tui.operations.deploy.dns.forwarding import describe_machines
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.records.events import AddressKnown
+from bevel_tui.records.gateways.gateway_service import convert_to_service
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
@@ -24,9 +26,14 @@ PORT_PATIENCE = 30.0
 async def perform(ctx: RunContext, step: AddressStep) -> Result:
     """Read the Service once, and watch it if it is not ready. Raises ApiError."""
     client = ctx.access(step).client
+    if step.node_ports:  # the gateway's pods decide which machines respond
+        needs = ctx.progress.needs.get(step.id, ())
+        await ctx.cancel.unless_stopped(ctx.progress.wait_for_end(needs))
+        if unfinished := ctx.progress.find_unfinished(needs):
+            return Result("cancelled", "stopped") if ctx.cancel.stopping.is_set() else skip_for(unfinished[0])
     service = KubeService(await read_gateway_service(client.get, step))
     if balancer_addresses(service) and not _find_missing_ports(step, service):
-        _record_addresses(ctx, step, service)
+        await _record_addresses(ctx, step, service)
         return Result("unchanged")
     object_cache = ctx.tools.watcher.object_cache(step.cluster, client, step.service.namespace)
     kind = step.service.kind
@@ -40,13 +47,14 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
         if kind in object_cache.errors:
             raise object_cache.errors[kind]
         stamp = object_cache.stamp
-        service = KubeService(convert_to_service(object_cache.get(kind, step.service.name)))
+        gateway = object_cache.get(kind, step.service.name)
+        service = KubeService(convert_to_service(step, gateway))
         has_address, missing = bool(balancer_addresses(service)), _find_missing_ports(step, service)
         if has_address and not missing:
-            _record_addresses(ctx, step, service)
+            await _record_addresses(ctx, step, service)
             return Result("ok")
-        if service and not has_address:
-            await assign_local_address(ctx.access(step), service)
+        if gateway and not has_address:
+            await assign_local_address(ctx.access(step), gateway)
         waiting = _describe_wait(step, service, missing)
         if waiting != reported:
             reported = waiting
@@ -97,6 +105,8 @@ def _find_missing_ports(step: AddressStep, service: KubeService) -> tuple[int, .
 def _describe_wait(step: AddressStep, service: KubeService, missing: tuple[int, ...]) -> str:
     if not service:
         return f"{step.title} to appear"
+    if step.node_ports and service.type != "NodePort":
+        return f"the node ports of {step.title}"
     if balancer_addresses(service):
         return f"ports {', '.join(map(str, missing))} on {step.title}"
     if step.service.kind == "Gateway":
@@ -104,13 +114,15 @@ def _describe_wait(step: AddressStep, service: KubeService, missing: tuple[int, 
     return f"an address for {step.title} from the cluster's load balancer"
 
 
-def _record_addresses(ctx: RunContext, step: AddressStep, service: KubeService) -> None:
+async def _record_addresses(ctx: RunContext, step: AddressStep, service: KubeService) -> None:
     addresses = ctx.progress.gateway_addresses[step.id] = balancer_addresses(service)
     # the rules of presets do not see the annotations of an existing gateway
     if text := describe_ended_tls(service.annotations):
         ctx.warn(step, f"{step.title}: {text}")
     name = f"{step.service.namespace}/{step.service.name}"
     ctx.emit(AddressKnown(step=step.id, cluster=step.cluster, service=name, addresses=addresses))
+    if step.node_ports:
+        ctx.notify(step, await describe_machines(ctx.access(step).client, step, service), code="forward-ports")
 
 
 def is_gateway_new(ctx: RunContext, step: Step) -> bool:

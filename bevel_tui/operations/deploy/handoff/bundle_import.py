@@ -17,13 +17,13 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.dns.addresses import is_ipv4
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
 from bevel_tui.plan.running.past import list_genesis_names
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import HandoffStep
+from bevel_tui.records.text.address_names import is_ipv4
 from bevel_tui.tasks import gather_all
 
 

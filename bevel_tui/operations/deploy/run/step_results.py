@@ -73,6 +73,11 @@ class Progress:
         while self.find_unfinished(steps):
             await self._new_result.wait()
 
+    async def wait_for_end(self, steps: Collection[str]) -> None:
+        """Wait until all steps have a result, whatever it is."""
+        while any(step not in self.results for step in steps):
+            await self._new_result.wait()
+
     async def wait_for_failure(self, steps: Collection[str]) -> str:
         """Wait for the first step without success and return its id.
 

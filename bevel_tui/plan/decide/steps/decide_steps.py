@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from bevel_tui.plan.decide.auto_domains import judge_missing_addresses
+from bevel_tui.plan.decide.node_ports import judge_node_ports
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import judge_obstacles
 from bevel_tui.plan.decide.steps.external_dns_credentials import judge_credentials
@@ -37,7 +38,7 @@ def decide_steps(proposal: Proposal) -> Proposal:
         if command.plan is None:  # a plan of the caller has no past to compare with
             rules += [judge_step_effects, plan_revocations]
     reviews: list[Rule] = [judge_permissions, judge_missing_addresses] if command.scope == "execution" else []
-    reviews += [judge_credentials, judge_obstacles, _add_repairs]
+    reviews += [judge_node_ports, judge_credentials, judge_obstacles, _add_repairs]
     return _apply_rules(proposal, [*rules, *map(_unless_ended, reviews), _finish])
 
 

@@ -1,0 +1,42 @@
+"""The one place that decides what a gateway's address is.
+
+A Gateway and an address from the preset are both converted to the form of a Service, so that DNS records, automatic domains
+and the checks all read the address with `balancer_addresses` and need no special cases.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Object
+from bevel_tui.records.steps import AddressStep
+
+
+def convert_to_service(step: AddressStep, gateway: Object | None, names: Object | None = None) -> MutableObject | None:
+    """Return the gateway as a Service with the addresses that clients use, or None if it does not exist.
+
+    `gateway` and `names` are the objects `step.service` and `step.names_service`. `gateway` is ignored if `step.address` is
+    set; the result then has the planned ports, and the checks find out whether they are open.
+    """
+    service: MutableObject
+    if step.address is not None:
+        service = {
+            "metadata": {"name": step.service.name, "namespace": step.service.namespace},
+            "spec": {"externalIPs": [step.address], "ports": [{"port": port} for port in step.ports]},
+        }
+    elif not gateway:
+        return None
+    elif (view := KubeObject(gateway)).kind == "Gateway":
+        addresses = [entry["value"] for entry in view.status.parts("addresses")]
+        service = {"metadata": view["metadata"], "spec": {"externalIPs": addresses, "ports": view.spec["listeners"]}}
+    else:
+        service = _use_public_address(step, KubeService(gateway))
+    return {**service, "metadata": names["metadata"]} if names else service
+
+
+def _use_public_address(step: AddressStep, service: KubeService) -> MutableObject:
+    """The public address only counts once the Service offers something to forward to."""
+    if step.public_address is None:
+        return dict(service)
+    has_target = service.type == "NodePort" if step.node_ports else bool(balancer_addresses(service))
+    addresses = [step.public_address] if has_target else []
+    return {**service, "spec": {**service.spec, "externalIPs": addresses}, "status": {}}

@@ -1,0 +1,48 @@
+"""Node ports of a gateway that has no load balancer.
+
+A node port depends only on the outside port, which the network's record keeps. It therefore stays the same when nodes are
+added or removed, after a stop, and in `export`. Users copy these numbers into their routers, so the formula must never change.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from bevel_tui.records.network import Cluster
+from bevel_tui.records.steps import AddressStep
+
+_FIRST, _COUNT = 30000, 2000
+
+
+def choose_node_port(cluster: Cluster, port: int) -> int:
+    """Return the node port for an outside port: 30443 for 443, and 31010 for 15010, unless the preset sets another."""
+    return cluster.gateway_node_ports.get(str(port), _FIRST + port % _COUNT)
+
+
+def map_node_ports(cluster: Cluster, ports: Iterable[int]) -> dict[int, int]:
+    """Return the node port of each outside port. Empty if the gateway has a load balancer."""
+    return {port: choose_node_port(cluster, port) for port in ports} if cluster.uses_node_ports else {}
+
+
+def describe_forwarding(step: AddressStep) -> str:
+    """Return what the user must set up for a gateway with a public address, as a sentence without a full stop."""
+    if step.node_ports:
+        ports, target = format_forwarding(step.node_ports), step.forwarding_targets
+    else:
+        ports, target = ", ".join(map(str, step.ports)), "the address of the gateway's Service"
+    return f"In cluster {step.cluster}, forward TCP {ports} from {step.public_address} to {target}"
+
+
+def format_forwarding(node_ports: Mapping[int, int]) -> str:
+    """Return ``443 -> 30443, 15010-15012 -> 31010-31012``."""
+    runs: list[list[tuple[int, int]]] = []
+    for port, node_port in sorted(node_ports.items()):
+        if runs and runs[-1][-1] == (port - 1, node_port - 1):
+            runs[-1].append((port, node_port))
+        else:
+            runs.append([(port, node_port)])
+    return ", ".join(" -> ".join(map(_format_range, zip(*run, strict=True))) for run in runs)
+
+
+def _format_range(ports: tuple[int, ...]) -> str:
+    return str(ports[0]) if len(ports) == 1 else f"{ports[0]}-{ports[-1]}"

@@ -1,0 +1,25 @@
+"""The user's router or load balancer in front of a gateway that has a public address (`clusters[].gateway_address`).
+
+The simulated user always forwards the gateway's ports from that address, to its load balancer or to its node ports.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
+from bevel_tui.records.objects import KubeService, Object
+from bevel_tui.records.text import address_names
+from bevel_tui.sandbox.workloads.services import balancer_addresses
+from bevel_tui.sandbox.workloads.shared_state import Site
+
+
+def list_public_addresses(site: Site, service: Object) -> list[str]:
+    """The addresses that are forwarded to a gateway's Service."""
+    if KubeService(service).type != "NodePort" and not balancer_addresses(service):
+        return []
+    stated = announced(service, *TARGETS)
+    return [address if address_names.is_ipv4(address) else resolve_public_name(site) for address in stated]
+
+
+def resolve_public_name(site: Site) -> str:
+    """The address behind a `gateway_address` that is a host name."""
+    return f"127.103.{site.number}.1"

@@ -1,0 +1,107 @@
+"""Gateways behind the user's own router, in simulated clusters."""
+
+from __future__ import annotations
+
+from contextlib import asynccontextmanager
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.records.events import CheckDone, Notice, StepFinished
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+from tests.gateways.pairs import SITES, make_pair
+
+pytestmark = pytest.mark.sandbox
+HAPROXY = ObjectRef("v1", "Service", "haproxy-ingress", "ingress-controller")
+EAST, WEST = "127.103.1.9", "127.103.2.9"
+ADDRESSES = (("clusters.0.gateway_address", EAST), ("clusters.1.gateway_address", WEST))
+NODE_PORTS = (*ADDRESSES, ("clusters.0.gateway_service", "NodePort"), ("clusters.1.gateway_service", "NodePort"))
+
+
+@asynccontextmanager
+async def start_clusters(folder, *imitations):
+    specs, domains = [ClusterSpec(name) for name in SITES], [f"{name}.example.test" for name in SITES]
+    async with (
+        serve(specs, speed=50, state_dir=folder, domains=domains, imitations=imitations) as sandbox,
+        await KubeClient.connect("east", str(sandbox.kubeconfig)) as east,
+    ):
+
+        async def run(command, network, exit_code=0, **options):
+            settings = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, **options)
+            events = [event async for event in command(network, settings)]
+            failed = [each for each in events if isinstance(each, StepFinished) and each.outcome == "failed"]
+            assert events[-1].exit_code == exit_code, (failed, list_complaints(events), events[-1])
+            return events
+
+        yield run, east
+
+
+def list_complaints(events):
+    results = [each.result for each in events if isinstance(each, CheckDone)]
+    return [result for result in results if result.status in ("failed", "warning")]
+
+
+def list_forwarding(events, *, is_effect):
+    notices = [each for each in events if isinstance(each, Notice) and each.code == "forward-ports"]
+    return sorted(each.text for each in notices if each.is_effect == is_effect)
+
+
+async def read_node_ports(client):
+    return {port["port"]: port["nodePort"] for port in (await client.get(HAPROXY))["spec"]["ports"]}
+
+
+async def test_node_ports_survive_a_new_node_and_a_stop(tmp_path):
+    async with start_clusters(tmp_path, "no-load-balancer") as (run, east):
+        spec = {"type": "NodePort", "ports": [{"port": 80, "nodePort": 30080}]}
+        metadata = {"name": "shop", "namespace": "default"}
+        await east.apply({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
+        refusal = (await run(api.deploy, make_pair("besu", "haproxy", *NODE_PORTS), exit_code=2))[-1]
+        assert refusal.remedy.endswith("gateway_node_ports: {80: 32000}")
+        assert await east.get(ObjectRef("v1", "Namespace", "ingress-controller")) is None
+
+        settings = (*NODE_PORTS, ("clusters.0.gateway_node_ports", {"80": 32000}))
+        events = await run(api.deploy, make_pair("besu", "haproxy", *settings))
+        assert list_forwarding(events, is_effect=False)[0].startswith(
+            f"In cluster east, forward TCP 80 -> 32000, 15010 -> 31010 from {EAST} to the nodes that run a gateway pod: "
+            "east-node-1 (10.0.0.1)"
+        )
+
+        grown = make_pair("besu", "haproxy", *settings, ("organizations.0.besu.members", 1))
+        (effect,) = list_forwarding(await run(api.deploy, grown, check=False), is_effect=True)
+        assert "15011 -> 31011" in effect
+        assert "15010" not in effect
+        await run(api.destroy, grown)
+        await run(api.deploy, grown, check=False)
+        assert await read_node_ports(east) == {80: 32000, 15010: 31010, 15011: 31011}
+        events = await run(api.deploy, grown, check=False)
+        assert {each.outcome for each in events if isinstance(each, StepFinished)} == {"unchanged"}
+
+
+async def test_split_dns_helps_behind_nat_without_hairpin(tmp_path):
+    network = make_pair("besu", "ambassador", *ADDRESSES, ("dns", {"mode": "external-dns"}), ("probe", {"retry": 0}))
+    async with start_clusters(tmp_path, "no-hairpin:east") as (run, east):
+        await run(api.deploy, network, check=False)
+        complaints = list_complaints(await run(api.check, network, exit_code=5, vantage="both"))
+        (hairpin,) = [result for result in complaints if result.id == "cluster-path"]
+        assert (hairpin.code, hairpin.target) == ("path-hairpin", "east -> east")
+        assert hairpin.remedy.startswith("Enable hairpin NAT")
+
+        inside = ObjectRef("v1", "ConfigMap", INSIDE, INSIDE_NAMESPACE)
+        await east.patch(inside, {"data": {"names": "*.east.example.test 127.101.1.1"}})
+        complaints = list_complaints(await run(api.check, network, vantage="both"))
+        assert [result for result in complaints if result.id == "cluster-path"] == []
+
+
+@pytest.mark.repeated
+async def test_automatic_domain_contains_the_public_address_for_good(tmp_path):
+    settings = (*NODE_PORTS, ("clusters.0.domain", "auto"), ("clusters.1.gateway_address", "router.example.net"))
+    async with start_clusters(tmp_path, "no-load-balancer") as (run, _):
+        events = await run(api.deploy, make_pair("fabric", "haproxy", *settings))
+        targets = [each.result.target for each in events if isinstance(each, CheckDone)]
+        assert any(target.endswith(".127-103-1-9.sslip.io") for target in targets)
+        moved = make_pair("fabric", "haproxy", *settings, ("clusters.0.gateway_address", "127.103.1.8"))
+        assert (await run(api.deploy, moved, exit_code=2))[-1].code == "destructive-change"
