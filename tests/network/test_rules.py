@@ -550,6 +550,10 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (INDY, [("clusters.0.public_ip", "192.0.2.1"), ("clusters.1.public_ip", "192.0.2.1")], {
         (E, "public-ip-duplicate", "clusters[1].public_ip")
     }),
+    (BESU, [("clusters.0.gateway_address", "192.0.2.1"), ("clusters.1.gateway_address", "192.0.2.1")], {
+        (W, "gateway-address-duplicate", "clusters[1].gateway_address")
+    }),
+    (BESU, [("clusters.0.gateway_node_ports", {"80": 32080})], {(W, "node-ports-unused", "clusters[0].gateway_node_ports")}),
     (BESU, [("clusters.0.public_ip", "192.0.2.1")], {(W, "public-ip-unused", "clusters[0].public_ip")}),
     (INDY, [("gateway", {"type": "none", "p2p_ports": "30010-30017"})], {
         (W, "address-of-node", "clusters[1].public_ip")
