@@ -70,7 +70,7 @@ class Remedies:
     def address(self) -> str:
         """The load balancer has no address."""
         if self.uses_node_ports:
-            return f"Deploy again to give the gateway its node ports, or check its Service: {self._kubectl} get {self._service}."
+            return f"Check that the gateway's Service has the type NodePort: {self._kubectl} get {self._service}."
         return (
             f"Check the Service's events: {self._kubectl} describe {self._service}. If the cluster has no load "
             "balancer, set one up (MetalLB, `minikube tunnel` or a cloud provider's controller), or use node ports "

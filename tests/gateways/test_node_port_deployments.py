@@ -80,6 +80,11 @@ async def test_node_ports_survive_a_new_node_and_a_stop(tmp_path):
         events = await run(api.deploy, grown, check=False)
         assert {each.outcome for each in events if isinstance(each, StepFinished)} == {"unchanged"}
 
+        await east.patch(HAPROXY, {"spec": {"type": "ClusterIP"}})
+        events = await run(api.deploy, grown, exit_code=1, check=False)
+        failed = [each.step for each in events if isinstance(each, StepFinished) and each.outcome == "failed"]
+        assert failed == ["east/address"]
+
 
 async def test_split_dns_helps_behind_nat_without_hairpin(tmp_path):
     network = make_pair("besu", "ambassador", *ADDRESSES, ("dns", {"mode": "external-dns"}), ("probe", {"retry": 0}))

@@ -198,7 +198,8 @@ def test_remedies_name_the_forwarding_and_the_field():
     ("cluster", "facts", "asked"),
     [
         ({}, {"load_balancer": True}, []),
-        ({}, {"load_balancer": False}, ["gateway_service", "gateway_address"]),
+        ({}, {"load_balancer": False}, ["gateway_service"]),
+        ({}, {"load_balancer": True, "has_private_addresses": True}, ["gateway_address"]),
         (NODE_PORTS, {}, ["gateway_service", "gateway_address"]),
     ],
 )

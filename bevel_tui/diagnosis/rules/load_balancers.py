@@ -78,7 +78,7 @@ def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
         if wanted == "NodePort":
             cause = f"The gateway's Service {name} has the type {service_type} instead of NodePort."
             yield locate(cluster, "Service", service).report(
-                "SVC-LBPEND", cause, "Deploy again to restore its node ports."
+                "SVC-LBPEND", cause, "Undo any manual change of the Service, then deploy again."
             )
             continue
         yield locate(cluster, "Service", service).report(

@@ -142,7 +142,7 @@ def _ask_for_public_address(draft: Draft, index: int) -> Iterator[Field]:
     has_node_ports = draft.get(service_path) == "NodePort"
     lacks_balancer = row is not None and row.load_balancer is False
     yield field(service_path, advanced=not (lacks_balancer or has_node_ports))
-    may_be_behind_nat = lacks_balancer
+    may_be_behind_nat = row is not None and row.has_private_addresses
     yield field(address_path, advanced=not (has_node_ports or may_be_behind_nat or draft.get(address_path)))
 
 

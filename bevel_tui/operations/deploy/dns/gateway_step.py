@@ -35,6 +35,9 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
     if balancer_addresses(service) and not _find_missing_ports(step, service):
         await _record_addresses(ctx, step, service)
         return Result("unchanged")
+    if step.node_ports and step.managed and service and service.type != "NodePort":
+        remedy = "Undo the manual change of the Service. `bevel-tui diagnose` prints the command."
+        return Result.failed(f"{step.title} has the type {service.type} instead of NodePort.", remedy)
     object_cache = ctx.tools.watcher.object_cache(step.cluster, client, step.service.namespace)
     kind = step.service.kind
     await object_cache.follow((kind, "Event"))
