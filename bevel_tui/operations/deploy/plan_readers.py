@@ -21,6 +21,7 @@ from bevel_tui.plan.running.ledger_members import LedgerMembers
 from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks, OtherCluster
 from bevel_tui.plan.running.running import NoAnswer, OneObject, Running
 from bevel_tui.plan.running.step_questions import UnpackedRecord
+from bevel_tui.plan.running.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import Code
 
 #: seconds for a look at a cluster that the run does not need
@@ -65,13 +66,12 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
 async def _look_at_cluster(options: RunOptions, backends: BackendFactories, question: OtherCluster) -> Running:
     name, network = question.name, question.network
     asked = [each for namespace in question.namespaces for each in list_namespace_questions(name, namespace)]
+    asked += [OneObject(name, ref) for ref in (SYSTEM, inventory_ref(network.name), founding_ref(network.name))]
     clusters: dict[str, ConnectedCluster] = {}
     try:
         async with asyncio.timeout(_LOOK):
             clusters = await connect_all(network, [name], options.kubeconfig, backends.connect)
-            return await read_answers(
-                [OneObject(name, SYSTEM), *asked], begin_observation(network, clusters), clusters, {}
-            )
+            return await read_answers(asked, begin_observation(network, clusters), clusters, {})
     except TimeoutError:
         raise NoAnswer(Code.CLUSTER_UNREACHABLE, f"Cluster {name} does not respond.") from None
     finally:

@@ -30,6 +30,7 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import select_reachable
 from bevel_tui.plan.running import stored_records
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
+from bevel_tui.plan.running.other_clusters import find_newer_records
 from bevel_tui.plan.running.past import (
     correct_by_nodes,
     presume_defaults,
@@ -59,7 +60,7 @@ def plan_command(preset: Network, running: Running, command: Command) -> Proposa
     """Return a proposal with the plan, its effects and its removals. Nothing is judged yet. Raises BevelError."""
     if command.goal.runs_preset:
         cluster_rules.refuse_forgotten_clusters(preset, command.forgotten)
-    past = recall_past(preset, running)
+    past = recall_past(preset, running, find_newer_records(preset, running) if command.goal.runs_preset else ())
     # while a run replaces the ledger, the nodes are still those of the former one
     if past is not None and command.goal.changes_releases and _find_tried_network(running, past) is None:
         past = correct_by_nodes(past, running)

@@ -19,7 +19,7 @@ from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.ledger_members import find_ledger_lists
-from bevel_tui.plan.running.questions import OtherCluster
+from bevel_tui.plan.running.other_clusters import observe_other_cluster
 from bevel_tui.plan.running.running import NoAnswer, Running, pair_each
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Membership
@@ -127,13 +127,9 @@ def _observe_cluster(proposal: Proposal, past: PermanentFacts, cluster: str) -> 
     running = proposal.running
     if cluster in running.clusters:
         return running
-    uid = running.placement.uids.get(cluster)
-    if uid is None:  # another operator's
-        return None
     is_listed = any(each.name == cluster for each in proposal.network.clusters)
     namespaces = tuple(namespace_of(past.applied, o) for o in past.applied.organizations if o.cluster == cluster)
-    other = running.answer(OtherCluster(cluster, namespaces, proposal.network if is_listed else past.applied))
-    return other if other.identity(cluster) == uid else None
+    return observe_other_cluster(running, proposal.network if is_listed else past.applied, cluster, namespaces)
 
 
 def _select_running(nodes: Iterable[LedgerNode], presence: Mapping[str, Presence]) -> set[LedgerNode]:

@@ -37,13 +37,14 @@ _KNOWN_BY_ALL = frozenset({"validator", "orderer", "steward", "notary"})
 _UNKNOWN = Installed("begun")
 
 
-def recall_past(network: Network, running: Running) -> Past | None:
+def recall_past(network: Network, running: Running, newer: Iterable[stored_records.StoredHistory] = ()) -> Past | None:
     """Return the past of a network; None if the ledger has not been founded yet.
 
-    A ledger that was founded stays founded, although its genesis may be lost.
+    A ledger that was founded stays founded, although its genesis may be lost. `newer` are records of unconnected clusters.
     """
-    applied = stored_records.find_applied_network(network.name, running.records.values())
-    past = _read_past(network, applied, running)
+    histories = [*running.records.values(), *newer]
+    applied = stored_records.find_applied_network(network.name, histories)
+    past = _read_past(network, applied, histories, running)
     if past is None:
         return None
     if applied is None:
@@ -53,9 +54,10 @@ def recall_past(network: Network, running: Running) -> Past | None:
     return replace(past, created=created, has_created=True) if is_founded else None
 
 
-def _read_past(network: Network, applied: Network | None, running: Running) -> Past | None:
+def _read_past(
+    network: Network, applied: Network | None, histories: list[stored_records.StoredHistory], running: Running
+) -> Past | None:
     """Take the best source that exists: a founding record, an inventory, a bundle, or the releases of another program."""
-    histories = running.records.values()
     if founding := stored_records.select_founding(histories):
         try:
             # All clusters get the same data before any change. After an interruption, some have an older version. The

@@ -44,7 +44,7 @@ class FormerCluster(Question[None]):
 
 @dataclass(frozen=True, slots=True)
 class OtherCluster(Question[Running]):
-    """A look at the identity and at these namespaces of a cluster that the run does not change. It stays unconnected."""
+    """A look at the identity, the records and these namespaces of a cluster that the run does not change or connect."""
 
     name: str
     namespaces: tuple[str, ...]

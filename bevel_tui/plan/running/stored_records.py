@@ -77,6 +77,8 @@ class StoredHistory:
     pending_checks: str | None = None
     #: the cluster that has replaced this one, if the deployment that moved it could reach this one
     successor: cluster_identities.Home | None = None
+    #: when the founding record was last changed (RFC 3339); empty if the API server does not tell
+    written: str = field(default="", compare=False)
 
     @property
     def is_restored(self) -> bool:
@@ -232,7 +234,8 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
     applied, founding = KubeObject(applied), KubeObject(founding)
     backups = read_backup_time(applied), read_backup_time(founding)
     successor = cluster_identities.read_successor({**applied.annotations, **founding.annotations})
-    return StoredHistory(applied.data, founding.data, *backups, applied.annotations.get(OWED), successor)
+    written = max((entry.text("time") for entry in founding.meta.parts("managedFields")), default="")
+    return StoredHistory(applied.data, founding.data, *backups, applied.annotations.get(OWED), successor, written)
 
 
 @functools.lru_cache(maxsize=16)
