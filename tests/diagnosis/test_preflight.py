@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.diagnosis.preflight.facts import KINDS, ClusterFacts
 from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
-from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer, has_private_addresses
+from bevel_tui.diagnosis.preflight.load_balancer import EXCLUDED, check_load_balancer, has_private_addresses
 from bevel_tui.diagnosis.preflight.storage import DEFAULT_CLASS, check_storage
 from bevel_tui.records.steps import ObjectRef
 
@@ -58,6 +58,7 @@ K3S = {
     "Service": [balancer("traefik", "10.1.0.1")],
 }
 NGINX = [pod("rke2-ingress-nginx-controller")]
+POOL = {"IPAddressPool": [{"metadata": {"name": "lan"}}]}
 SECOND = node("b", "10.1.0.2")
 TAINTED = node("b", "10.1.0.2", taints=[{"key": "gpu", "effect": "NoSchedule"}])
 LIMITED = node(labels={f"{SERVICE_LB}/enablelb": "true"})
@@ -78,7 +79,10 @@ BALANCERS = {
     "no ServiceLB": (make_facts("k3s", Node=[server("k3s", "--disable=traefik,servicelb")]), False, "warning"),
     "RKE2 and ServiceLB": (make_facts(Node=[server("rke2", "--enable-servicelb", "true")], Pod=NGINX), False, "error"),
     "RKE2, ServiceLB off": (make_facts(Node=[server("rke2", "--enable-servicelb", "false")], Pod=NGINX), False, "warning"),
-    "RKE2 and MetalLB": (make_facts(groups=["metallb.io"], Node=[server("rke2")], Pod=NGINX), True, None),
+    "RKE2 and MetalLB": (make_facts(groups=["metallb.io"], Node=[server("rke2")], Pod=NGINX, **POOL), True, None),
+    "MetalLB without a pool": (make_facts(groups=["metallb.io"], Node=[node()]), False, "warning"),
+    "pools are forbidden": (make_facts(groups=["metallb.io"], Node=[node()], IPAddressPool=None), True, None),
+    "no node for MetalLB": (make_facts(groups=["metallb.io"], Node=[node(labels={EXCLUDED: ""})], **POOL), False, "warning"),
     "kubeadm": (make_facts(Node=[node()]), False, "warning"),
     "only a pending Service": (make_facts(Node=[node()], Service=[balancer("web", "")]), False, "warning"),
     "kube-vip": (make_facts(Node=[node()], Pod=[pod("kube-vip-ds")]), True, None),

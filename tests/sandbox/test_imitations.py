@@ -7,10 +7,11 @@ from bevel_tui import api
 from bevel_tui.api.evidence import examine_clusters
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.survey.doctor import check_kubeconfigs
-from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE
+from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, TRUST_SERVER
 from bevel_tui.diagnosis.rules.api_access import report_missing_access
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.imitations.catalogue import parse_imitation
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
@@ -108,3 +109,26 @@ async def test_an_expired_client_certificate_has_one_remedy(tmp_path):
         snapshot = await api.snapshot([network], kubeconfig=str(sandbox.kubeconfig))
     (finding,) = report_missing_access(snapshot.clusters[0])
     assert {row.remedy, refused.value.remedy, failed.remedy, finding.remedy} == {RENEW_CERTIFICATE}
+
+
+@pytest.mark.sandbox
+async def test_the_remedy_for_a_server_certificate_without_the_address_works(tmp_path):
+    async with start(tmp_path, [], "east") as sandbox:
+        kubeconfig = yaml.safe_load(sandbox.kubeconfig.read_text())
+        rows = {}
+        for name in ("k3s.example.test", "kubernetes"):
+            kubeconfig["clusters"][0]["cluster"]["tls-server-name"] = name
+            sandbox.kubeconfig.write_text(yaml.safe_dump(kubeconfig))
+            rows[name] = (await survey(sandbox))["east"]
+    assert (rows["k3s.example.test"].remedy, rows["kubernetes"].state) == (TRUST_SERVER, "reachable")
+
+
+@pytest.mark.sandbox
+async def test_forbidden_lists_lead_to_no_refusal(tmp_path):
+    def forbid(request):
+        if request.path in ("/api/v1/pods", "/api/v1/services") and "watch" not in request.query:
+            raise ApiRefusal(403, "forbidden", reason="Forbidden")
+
+    async with start(tmp_path, ["k3s"], "east") as sandbox:
+        sandbox.clusters["east"].faults.append(forbid)
+        assert await list_refusals(write_network(tmp_path, "east"), sandbox) == []

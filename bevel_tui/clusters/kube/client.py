@@ -20,6 +20,7 @@ from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.clusters.kube.credentials import Credentials, load_credentials
 from bevel_tui.clusters.kube.exec_streams import ExecStream
 from bevel_tui.clusters.kube.transport import Transport, read_refusal
+from bevel_tui.diagnosis.preflight.access import TRUST_SERVER
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
 from bevel_tui.records.kubernetes.kinds import Resource, known_resource, url_prefix
@@ -115,6 +116,7 @@ class KubeClient(Transport):
             Code.CLUSTER_UNREACHABLE,
             error.state,
             f"The cluster in context {self.context!r} ({self.server}) cannot be reached: {error.message}",
+            remedy=TRUST_SERVER if error.state == "untrusted" else None,
         )
 
     async def __aenter__(self) -> KubeClient:

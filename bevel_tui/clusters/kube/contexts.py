@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from bevel_tui import locations
+from bevel_tui.clusters.kube.server_kubeconfigs import advise_missing_kubeconfig, advise_private_copy
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
@@ -113,10 +114,6 @@ _NAMED_IN = (
     "Correct the path, which comes from one of these sources: --kubeconfig, $BEVEL_TUI_KUBECONFIG, the preset (clusters[].kubeconfig), the "
     "settings file (`bevel-tui paths` shows where it is)."
 )
-_NO_CONTEXTS = (
-    "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, run: bevel-tui deploy --sandbox "
-    "--preset FILE"
-)
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,7 +145,7 @@ class Kubeconfig:
             Code.CONTEXT_UNKNOWN,
             f"There is no context {name!r} in the kubeconfig{hint}",
             details=(f"known contexts: {', '.join(names) or 'none'}", f"read from: {file_names}"),
-            remedy=None if names else _NO_CONTEXTS,
+            remedy=None if names else advise_missing_kubeconfig(),
         )
 
     def lacks(self, context: Context) -> str | None:
@@ -226,7 +223,8 @@ def explain_missing_contexts(explicit: str | None = None) -> BevelError:
         f"{path}: {'no contexts' if path.exists() else 'the file does not exist'}"
         for path in kubeconfig_paths(explicit)
     )
-    return BevelError(Code.USAGE, "The kubeconfig does not contain any contexts.", details=details, remedy=_NO_CONTEXTS)
+    remedy = advise_missing_kubeconfig()
+    return BevelError(Code.USAGE, "The kubeconfig does not contain any contexts.", details=details, remedy=remedy)
 
 
 def _find_hidden_contexts(
@@ -252,7 +250,9 @@ def _read_one(path: Path, *, required: bool) -> JsonView | None:
             raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} does not exist.", remedy=_NAMED_IN) from None
         return None
     except OSError as error:
-        raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} cannot be read: {error.strerror}.") from None
+        message = f"The kubeconfig {path} cannot be read: {error.strerror}."
+        remedy = advise_private_copy(path) if isinstance(error, PermissionError) else None
+        raise BevelError(Code.KUBECONFIG, message, remedy=remedy) from None
     except NotTextError as error:
         raise BevelError(
             Code.KUBECONFIG,

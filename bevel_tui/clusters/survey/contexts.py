@@ -24,9 +24,10 @@ from bevel_tui.clusters.kube.credentials import load_credentials, uses_plugin
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.survey import providers
 from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.diagnosis.preflight.access import TRUST_SERVER
 from bevel_tui.diagnosis.preflight.facts import KINDS, ClusterFacts
 from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
-from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer, has_private_addresses
+from bevel_tui.diagnosis.preflight.load_balancer import METALLB_GROUP, check_load_balancer, has_private_addresses
 from bevel_tui.diagnosis.preflight.storage import check_storage, find_default_class
 from bevel_tui.plan.running.cluster_identities import SYSTEM
 from bevel_tui.plan.running.rights import Permission, describe_needs
@@ -169,6 +170,8 @@ async def _survey_context(
 def _mark_refused(row: SurveyRow, error: ApiError) -> SurveyRow:
     if error.login is not None:
         return _mark_unusable(row, error.login)
+    if error.state == "untrusted":
+        return _mark_dead(row, error.message, TRUST_SERVER)
     if error.status not in {401, 403}:
         return _mark_dead(row, error.message, REMEDY[Code.CLUSTER_UNREACHABLE])
     remedy = LOG_IN_AGAIN if error.status == 401 else REMEDY[Code.ACCESS_DENIED]
@@ -225,6 +228,8 @@ async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
     nodes, services, deployments = objects["Node"], objects["Service"], objects["Deployment"]
     groups = [group.text("name") for group in JsonView(apis).parts("groups")]
     gateways = await asked("Gateways", client.list(GATEWAY_API, "Gateway")) if GATEWAY_GROUP in groups else None
+    if METALLB_GROUP in groups:
+        await list_objects("optional", "IPAddressPool")
     provider = providers.detect_provider(row.version, client.server, nodes or (), groups)
     gets_addresses = _has_simulated_balancer(description) or find_by_context(row.context) is not None
     facts = ClusterFacts(objects.get, provider, frozenset(groups), gets_addresses)

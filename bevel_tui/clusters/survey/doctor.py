@@ -22,6 +22,7 @@ from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.kube import validate_context
 from bevel_tui.clusters.kube.contexts import Kubeconfig, read
 from bevel_tui.clusters.kube.credentials import uses_plugin
+from bevel_tui.clusters.kube.server_kubeconfigs import advise_missing_kubeconfig
 from bevel_tui.clusters.survey.chart_checks import check_charts
 from bevel_tui.diagnosis.preflight.access import check_client_certificate
 from bevel_tui.network.model import Network
@@ -102,11 +103,7 @@ def check_kubeconfigs(explicit: str | None, environ: Mapping[str, str]) -> Itera
         yield _fail("kubeconfig", explicit or "files", error.message, error.remedy)
         return
     if not kubeconfig.contexts:
-        remedy = (
-            "Specify a kubeconfig with --kubeconfig or $KUBECONFIG, or try simulated clusters: "
-            "bevel-tui deploy --preset besu-haproxy --sandbox"
-        )
-        yield _warn("kubeconfig", "contexts", "no context was found", remedy)
+        yield _warn("kubeconfig", "contexts", "no context was found", advise_missing_kubeconfig())
         return
     for file in kubeconfig.files:
         yield _check_file(file)

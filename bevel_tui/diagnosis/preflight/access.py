@@ -1,4 +1,4 @@
-"""Checks of kubeconfig contexts: two that reach the same cluster, and client certificates that have expired."""
+"""Problems of kubeconfig contexts: two that reach the same cluster, and certificates that are expired or not trusted."""
 
 from __future__ import annotations
 
@@ -12,6 +12,11 @@ RENEW_CERTIFICATE = (
     "Get a new kubeconfig from the cluster's provider or administrator. k3s and RKE2 renew theirs when they restart "
     "(/etc/rancher/k3s/k3s.yaml, /etc/rancher/rke2/rke2.yaml). With kubeadm, run `kubeadm certs renew admin.conf` and copy "
     "/etc/kubernetes/admin.conf."
+)
+TRUST_SERVER = (
+    "If the certificate is not valid for the server's address, set `tls-server-name: kubernetes` for the cluster in the "
+    "kubeconfig, or add the address to the certificate (k3s and RKE2: `--tls-san`; kubeadm: `certSANs`). Otherwise, fetch the "
+    "kubeconfig from the provider again."
 )
 
 

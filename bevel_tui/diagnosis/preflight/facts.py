@@ -17,6 +17,7 @@ KINDS = {
     "PersistentVolume": "v1",
     "Deployment": "apps/v1",
     "StorageClass": "storage.k8s.io/v1",
+    "IPAddressPool": "metallb.io/v1beta1",
 }
 
 

@@ -28,7 +28,13 @@ USE_NODE_PORTS = (
 INSTALL_BALANCER = f"Install a load balancer controller, such as MetalLB. Or {USE_NODE_PORTS}."
 
 _CONTROLLER_PODS = r"load-?balancer|metallb|kube-vip|openelb|purelb|loxilb"
-_CONTROLLER_GROUPS = {"metallb.io": "MetalLB", "purelb.io": "PureLB", "network.kubesphere.io": "OpenELB"}
+METALLB_GROUP = "metallb.io"
+#: label of nodes that a load balancer leaves out; kubeadm and Talos set it on control plane nodes
+EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
+INCLUDE_NODES = (
+    "Remove the label from the nodes that should receive traffic from the load balancer, or add nodes without it."
+)
+_CONTROLLER_GROUPS = {METALLB_GROUP: "MetalLB", "purelb.io": "PureLB", "network.kubesphere.io": "OpenELB"}
 _CLOUDS: Mapping[Provider, str] = {"EKS": "AWS", "AKS": "Azure", "GKE": "Google Cloud", "DOKS": "DigitalOcean"}
 _LOCAL_REMEDIES: Mapping[Provider, str] = {
     "kind": "Run cloud-provider-kind, or use `bevel-tui deploy --local`.",
@@ -83,7 +89,7 @@ def check_load_balancer(
     if sign is None and _has_service_lb(facts):
         return _check_service_lb(facts, ports, service)
     if sign is not None:
-        return BalancerSupport(True, sign)
+        return _check_metallb(facts) or BalancerSupport(True, sign)
     if facts.gets_addresses:
         return BalancerSupport(True, "Services get an address on this machine")
     if facts.provider in _LOCAL_REMEDIES:
@@ -95,6 +101,25 @@ def check_load_balancer(
 
 def _warn(cause: str, remedy: str) -> BalancerSupport:
     return BalancerSupport(False, cause, Problem(cause, remedy, code=CODE, severity="warning"))
+
+
+def _check_metallb(facts: ClusterFacts) -> BalancerSupport | None:
+    """Warn about the two defaults with which an installed MetalLB does nothing."""
+    if METALLB_GROUP not in facts.api_groups:
+        return None
+    has_addresses = any(service.balancer_entries for service in facts.balancers)
+    if not has_addresses and facts.is_readable("IPAddressPool") and not facts.list_views("IPAddressPool"):
+        remedy = f"Create an IPAddressPool, and an L2Advertisement or BGPAdvertisement for it. Or {USE_NODE_PORTS}."
+        return _warn("MetalLB has no IPAddressPool, so the gateway may get no address", remedy)
+    if excludes_all_nodes(facts):
+        cause = f"every node has the label {EXCLUDED}, so MetalLB may not announce the gateway's address"
+        return BalancerSupport(False, cause, Problem(cause, INCLUDE_NODES, code="SVC-NONODE", severity="warning"))
+    return None
+
+
+def excludes_all_nodes(facts: ClusterFacts) -> bool:
+    """Whether every node is excluded from load balancers. Some controllers ignore that."""
+    return bool(facts.nodes) and all(EXCLUDED in node.labels for node in facts.nodes)
 
 
 def is_self_managed(facts: ClusterFacts) -> bool:

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate_cluster
-from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, describe_same_cluster
+from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, TRUST_SERVER, describe_same_cluster
 from bevel_tui.locations import find_local_kubeconfig
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -25,7 +25,7 @@ _STATES: dict[str, tuple[str, str, str]] = {
     "untrusted": (
         "API-CERT",
         "The API server certificate for cluster {name} is not trusted.",
-        "Fetch the kubeconfig from the provider again.",
+        TRUST_SERVER,
     ),
     "expired": (
         "AUTH-EXPIRED",

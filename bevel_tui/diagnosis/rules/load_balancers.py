@@ -17,7 +17,14 @@ from bevel_tui.diagnosis.object_fields import (
     list_recent_events,
 )
 from bevel_tui.diagnosis.preflight.facts import read_snapshot
-from bevel_tui.diagnosis.preflight.load_balancer import INSTALL_BALANCER, explain_port_conflict, list_service_lb_pods
+from bevel_tui.diagnosis.preflight.load_balancer import (
+    EXCLUDED,
+    INCLUDE_NODES,
+    INSTALL_BALANCER,
+    excludes_all_nodes,
+    explain_port_conflict,
+    list_service_lb_pods,
+)
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program
 from bevel_tui.records.checks import SERVICE_TYPE_FACT
 from bevel_tui.records.findings import Finding
@@ -98,22 +105,18 @@ def _list_balancer_errors(snapshot: ClusterSnapshot, service: KubeService) -> li
     return [message for message in messages if message]
 
 
-#: label of nodes that a load balancer leaves out; kubeadm sets it for control plane nodes [kubernetes: well-known labels]
-_EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
-
-
 def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SVC-NONODE for load balancers with an address if every node is excluded from them. `diagnose` only uses it as a
     cause, because some controllers ignore the label."""
     nodes = snapshot.of("Node")
-    if not nodes or not all(_EXCLUDED in node.labels for node in nodes):
+    if not excludes_all_nodes(read_snapshot(snapshot)):
         return
     for service in filter(has_balancer_address, snapshot.of("Service")):
         yield locate(snapshot, "Service", service).report(
             "SVC-NONODE",
-            f"The load balancer for Service {service.name} has no nodes: every node has the label {_EXCLUDED}.",
-            "Remove the label from the nodes that should receive traffic from the load balancer, or add nodes without it.",
-            command=kubectl(None, f"get nodes -l {_EXCLUDED}"),
+            f"The load balancer for Service {service.name} has no nodes: every node has the label {EXCLUDED}.",
+            INCLUDE_NODES,
+            command=kubectl(None, f"get nodes -l {EXCLUDED}"),
             evidence=(", ".join(obj.name for obj in nodes[:5]),),
         )
 

@@ -26,6 +26,7 @@ _PROBLEM_LABELS = {
     "PVC-NOSC": ("no storage", "Storage"),
     "PVC-PROV": ("no storage", "Storage"),
     "SVC-LBPEND": ("no balancer", "Load balancer"),
+    "SVC-NONODE": ("no balancer", "Load balancer"),
 }
 #: columns and their usual widths
 _COLUMNS = {

@@ -171,7 +171,7 @@ def _find_doubts(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
 
 
 def _is_relevant(problem: Problem, footprint: Footprint) -> bool:
-    if problem.code == "SVC-LBPEND":
+    if problem.code.startswith("SVC-"):
         return bool(footprint.balancers)
     return bool(footprint.volumes) or not problem.code.startswith("PVC-")
 

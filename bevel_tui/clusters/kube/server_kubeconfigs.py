@@ -1,0 +1,39 @@
+"""Remedies for users who work on a server of their cluster, where the kubeconfig is in an unusual place and belongs to root."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+
+from bevel_tui.records.text.shell import quoted
+
+#: where k3s, RKE2, kubeadm, MicroK8s and k0s write their kubeconfig. Only their own kubectl finds it there
+_SERVER_FILES = (
+    "/etc/rancher/k3s/k3s.yaml",
+    "/etc/rancher/rke2/rke2.yaml",
+    "/etc/kubernetes/admin.conf",
+    "/var/snap/microk8s/current/credentials/client.config",
+    "/var/lib/k0s/pki/admin.conf",
+)
+
+
+def advise_missing_kubeconfig(server_files: Sequence[str] = _SERVER_FILES) -> str:
+    """Return the remedy for a user without any context."""
+    path = next(filter(os.path.exists, server_files), None)  # unlike Path.exists, it accepts a forbidden folder
+    if path is None:
+        return (
+            "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, run: "
+            "bevel-tui deploy --preset besu-haproxy --sandbox"
+        )
+    if os.access(path, os.R_OK):
+        return f"This machine has a cluster. To use it, run: export KUBECONFIG={quoted(path)}"
+    return f"This machine has a cluster. {advise_private_copy(Path(path))}"
+
+
+def advise_private_copy(path: Path) -> str:
+    """Return the remedy for a kubeconfig that the user may not read."""
+    return (
+        f'Make a copy that only you can read: sudo install -m 600 -o "$(id -u)" {quoted(path)} ~/cluster.kubeconfig && '
+        "export KUBECONFIG=~/cluster.kubeconfig"
+    )
