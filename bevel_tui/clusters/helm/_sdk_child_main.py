@@ -12,6 +12,7 @@ call refuses unknown keys (helm-c 0.2.2, pkg/wrapper/{install,upgrade,release_ac
 
 from __future__ import annotations
 
+import ctypes
 import json
 import os
 import queue
@@ -21,6 +22,7 @@ from typing import Any, NoReturn
 
 #: `sdk_process.END`
 END = b"\0\n"
+_PROGRAM = b"helm"
 
 
 class Input:
@@ -49,6 +51,7 @@ class Input:
 
 def main() -> NoReturn:
     """Answer requests until one fails, is cancelled, or stdin ends."""
+    _restore_program_name()
     # Output of Go and C code goes to stderr, so that it cannot damage the reply on stdout.
     reply_to = os.dup(1)
     os.dup2(2, 1)
@@ -70,6 +73,25 @@ def main() -> NoReturn:
         if not reply["ok"] or parent.is_cancelled:
             break
     os._exit(0)
+
+
+def _restore_program_name() -> None:
+    """Make argv[0] ``helm`` again if a launcher has replaced it, as the Python builds for macOS do [cpython: Mac/Tools/pythonw.c].
+
+    Helm names its field manager after argv[0], and the SDK has no option for it. Go copies the process's own arguments when
+    the library is loaded, so the C string is overwritten in place before that.
+    """
+    program = os.fsencode(sys.orig_argv[0])
+    if program.rpartition(b"/")[2] == _PROGRAM or len(program) < len(_PROGRAM):
+        return
+    libc = ctypes.CDLL(None)
+    if sys.platform == "darwin":
+        libc._NSGetArgv.restype = ctypes.POINTER(ctypes.POINTER(ctypes.c_void_p))
+        address = libc._NSGetArgv()[0][0]
+    else:
+        address = ctypes.c_void_p.in_dll(libc, "program_invocation_name").value
+    if address and ctypes.string_at(address) == program:
+        ctypes.memmove(address, _PROGRAM.ljust(len(program), b"\0"), len(program))
 
 
 def _answer_request(request: dict[str, Any], parent: Input) -> dict[str, object]:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.transport import FIELD_MANAGER
+from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
 from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, is_compared, locate_object
 from bevel_tui.platforms.common.pod_policy import qualify_image
 from bevel_tui.records.errors import BevelError, Code
@@ -62,7 +63,7 @@ async def take_back(
 
 
 async def take_back_revision(
-    client: ClusterClient, namespace: str, wanted: Iterable[Object], *, is_put_back: bool = False
+    client: ClusterClient, namespace: str, wanted: Sequence[Object], *, is_put_back: bool = False
 ) -> None:
     """Do the same before Helm applies a stored revision, whose versions may all be older.
 
@@ -71,6 +72,7 @@ async def take_back_revision(
     pairs = await _read_live_objects(client, namespace, wanted)
     for pair in pairs:
         await _refuse_older(client, pair, by_hand=False)
+    await migrate_field_manager(client, namespace, wanted)
     for ref, deployed, _ in pairs:
         await _release_fields(client, ref, deployed, with_additions=is_put_back)
 

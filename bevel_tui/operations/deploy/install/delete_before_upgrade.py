@@ -16,6 +16,7 @@ from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.read_revisions import installed_objects
 from bevel_tui.operations.deploy.install import aggregated_roles, changed_workloads
 from bevel_tui.operations.deploy.install.api_outage import check_response
+from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.repair_table import Repair, to_forget
 from bevel_tui.plan.running.release_records import objects
@@ -62,6 +63,7 @@ async def remove_obstacles(
     for name, reason in jobs_to_delete(jobs, old_objects, new_objects).items():
         ctx.notify(step, f"bevel-tui creates Job {step.namespace}/{name} again: {reason}.")
         await client.delete(ObjectRef("batch/v1", "Job", name, step.namespace))
+    await migrate_field_manager(client, str(step.namespace), old_objects)
     await aggregated_roles.release_rules(client, step)
     if repair.verb == "upgrade":
         for text in await changed_workloads.take_back(client, str(step.namespace), old_objects, render):

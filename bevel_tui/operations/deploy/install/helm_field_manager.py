@@ -1,0 +1,69 @@
+"""Hands the fields that the Helm library applied under the name `Python` over to the field manager `helm`.
+
+Helm names its field manager after its process. On macOS, bevel-tui 0.6.0 and earlier ran the library under the name of Python's
+launcher, so every later change to those releases would conflict with that manager. Renaming it only changes `managedFields`, and
+restarts nothing.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.plan.decide.steps.manual_changes import locate_object
+from bevel_tui.records.objects import JsonView, KubeObject, Object
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all
+
+_HELM = "helm"
+#: the executable of a framework build; free-threaded builds are called PythonT
+_PYTHON = re.compile(r"PythonT?")
+#: only Helm sets this annotation, which tells it apart from somebody's Python script
+_RELEASE_ANNOTATION = ("f:metadata", "f:annotations", "f:meta.helm.sh/release-name")
+#: attempts for an object that a controller changes at the same time
+_ATTEMPTS = 10
+
+
+async def migrate_field_manager(client: ClusterClient, namespace: str, manifest: Iterable[Object]) -> None:
+    """Rename the manager in the live objects of a release's manifest, where necessary. Raises ApiError."""
+    await gather_all(_migrate_object(client, locate_object(obj, namespace)) for obj in manifest)
+
+
+async def _migrate_object(client: ClusterClient, ref: ObjectRef) -> None:
+    for attempts_left in reversed(range(_ATTEMPTS)):
+        live = KubeObject(await client.get(ref))
+        entries = live.meta.parts("managedFields")
+        if not any(map(_is_applied_as_python, entries)):
+            return
+        metadata = {"resourceVersion": live.resource_version, "managedFields": _rename_manager(entries)}
+        try:
+            await client.patch(ref, {"metadata": metadata})
+        except ApiError as error:
+            if error.status != 409 or not attempts_left:
+                raise
+        else:
+            return
+
+
+def _is_applied_as_python(entry: JsonView) -> bool:
+    is_from_helm = entry.text("operation") == "Apply" and entry.value("fieldsV1", *_RELEASE_ANNOTATION) is not None
+    return is_from_helm and _PYTHON.fullmatch(entry.text("manager")) is not None
+
+
+def _rename_manager(entries: Iterable[JsonView]) -> list[Object]:
+    """A manager can have only one entry, and a release that was also upgraded from Linux already has one for `helm`."""
+    helm: Object = {}
+    others = []
+    for entry in entries:
+        if _is_applied_as_python(entry) or (entry.text("manager") == _HELM and entry.text("operation") == "Apply"):
+            fields = _merge_fields(helm.get("fieldsV1", {}), entry.mapping("fieldsV1"))
+            helm = {**entry.json, "manager": _HELM, "fieldsV1": fields}
+        else:
+            others.append(entry.json)
+    return [helm, *others]
+
+
+def _merge_fields(first: Object, second: Object) -> Object:
+    return {key: _merge_fields(first.get(key, {}), second.get(key, {})) for key in {**first, **second}}
