@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 
 from bevel_tui.clusters.helm.driver import Reason
-from bevel_tui.clusters.kube.api_errors import LOST_CONNECTION, PASSING_TEXT
+from bevel_tui.clusters.kube.api_errors import NO_RESPONSE, TRANSIENT_TEXT
 
 #: the first match is used; the order matters because some messages quote others
 _TEXTS: tuple[tuple[Reason, str], ...] = (
@@ -25,11 +25,9 @@ _TEXTS: tuple[tuple[Reason, str], ...] = (
     ("api", r"denied the request"),
     # The API server or a part behind it did not respond. If that keeps a hook from starting or being watched, the hook
     # has not failed.
-    ("silent", PASSING_TEXT),
-    (
-        "silent",
-        rf"^(?!.*(?:webhook|internal error)).*\b(?:get|put|post|patch|delete|head) \"?https?://\S+: .*(?:{LOST_CONNECTION})",
-    ),
+    ("silent", TRANSIENT_TEXT),
+    # The deadline of a context is the timeout of a hook, unless it is the HTTP client's own.
+    ("silent", rf"{NO_RESPONSE}(?!.*context deadline(?!.*client\.timeout))"),
     ("silent", r"decode an event from the watch stream|http2: client connection lost|watch closed before"),
     # Helm 4 lost the connection that watched a hook
     ("silent", r"not ready\. status: unknown"),
@@ -56,7 +54,7 @@ _TEXTS: tuple[tuple[Reason, str], ...] = (
     ("api", r"namespaces \"[^\"]*\" not found|the server (?:could not find|has asked)"),
     ("api", r"is invalid:|admission webhook|exceeded quota|error validating"),
 )
-_READINGS = tuple((reason, re.compile(pattern, re.IGNORECASE)) for reason, pattern in _TEXTS)
+_PATTERNS = tuple((reason, re.compile(pattern, re.IGNORECASE)) for reason, pattern in _TEXTS)
 
 _SPACE = re.compile(r"\s+")
 _PREFIX = re.compile(r"^(?:Error: )+", re.IGNORECASE)
@@ -72,7 +70,7 @@ _NOISE = ("Kubernetes configuration file is group-readable", "Kubernetes configu
 
 def reason_of(error: str) -> Reason:
     """Return the reason that an error message of Helm belongs to."""
-    return next((reason for reason, pattern in _READINGS if pattern.search(error)), "other")
+    return next((reason for reason, pattern in _PATTERNS if pattern.search(error)), "other")
 
 
 def one_line(text: str) -> str:

@@ -1,6 +1,6 @@
-"""Errors of API servers, and the one policy that says which of them pass. Our requests, Helm and a run's steps share it.
+"""Errors of API servers, and the one policy for which of them are transient. Our requests, Helm and a run's steps share it.
 
-Servers report many passing faults as status 500 with a text, and Helm reports only the text.
+Servers report many transient errors as status 500 with a message, and Helm reports only the message.
 """
 
 from __future__ import annotations
@@ -15,18 +15,25 @@ from bevel_tui.records.errors import BevelError, Code
 if TYPE_CHECKING:
     from bevel_tui.records.snapshot import AccessState
 
-#: errors of a connection that stops responding [go: net, net/http; client-go]
-LOST_CONNECTION = (
-    r"connection (?:refused|reset)|connection lost|broken pipe|no route to host|network is unreachable|i/o timeout|"
-    r"\beof\b|tls handshake timeout|client\.timeout exceeded|sent goaway|use of closed|server misbehaving|"
-    r"temporary failure in name resolution"
+#: causes of a failed request that a retry won't fix: trust, credentials, the address, a proxy's refusal, or our own cancellation
+_PERMANENT_CAUSE = (
+    r"x509:|tls: |getting credentials|no such host|server gave http response|unsupported protocol|invalid header|"
+    r"stopped after \d+ redirects|forbidden|unauthorized|authentication|permission denied|context canceled"
 )
-#: a part behind the API server is slow, busy or restarting
-PASSING_TEXT = "|".join(
+#: Go's prefixes for a request that got no response [url.Error, net.OpError]. The rest comes from the operating system or from
+#: HTTP/2 and has too many wordings to list, so every cause is transient unless it is known to be permanent.
+NO_RESPONSE = (
+    r"(?:\b(?:get|put|post|patch|delete|head) \"?https?://\S+:|\b(?:dial|read|write) tcp\S* \S+) "
+    rf"(?!.*(?:{_PERMANENT_CAUSE}))"
+)
+#: something behind the API server is slow, busy or restarting
+TRANSIENT_TEXT = "|".join(
     (
         # admission: webhooks and quotas. A quota counts in an object of its own, which simultaneous requests change.
-        rf"(?:failed calling webhook|internal error occurred).*(?:{LOST_CONNECTION}|deadline exceeded|timed out|timeout(?!=))",
-        r"no endpoints available for service|no agent available|cannot be fulfilled on \w*resourcequotas",
+        rf"(?:failed calling webhook|internal error occurred).*(?:{NO_RESPONSE}|connection (?:refused|reset|lost)|\beof\b|"
+        r"deadline exceeded|timed out|timeout(?!=))",
+        r"no endpoints available for service|no agent available",
+        r"cannot be fulfilled on \w*resourcequotas|status unknown for quota",
         # storage: etcd, and the databases of k3s and MicroK8s
         r"etcdserver: (?:request timed out|leader changed|no leader|too many requests)|database is locked",
         r"rpc error: code = (?:Unavailable|DeadlineExceeded)",
@@ -34,11 +41,13 @@ PASSING_TEXT = "|".join(
         r"not yet ready to handle request|apiserver is shutting down|request did not complete within",
         r"the server (?:is currently unable to handle|was unable to return a response|has received too many requests)",
         r"an error on the server .* has prevented the request",
+        # whoever asks for a retry, such as a ServerTimeout, or client-go after a truncated response
+        r"please (?:retry|try again)",
     )
 )
-_PASSING = re.compile(PASSING_TEXT, re.IGNORECASE | re.DOTALL)
+_TRANSIENT = re.compile(TRANSIENT_TEXT, re.IGNORECASE | re.DOTALL)
 #: HTTP statuses that say nothing about the request; 0: no response
-_PASSING_STATUSES = frozenset({0, 429, 502, 503, 504})
+_TRANSIENT_STATUSES = frozenset({0, 429, 502, 503, 504})
 #: `reason` of an ApiError for a certificate that is not trusted
 UNTRUSTED = "Untrusted"
 
@@ -67,11 +76,13 @@ class ApiError(Exception):
         self.login = login
 
     @property
-    def is_passing(self) -> bool:
+    def is_transient(self) -> bool:
         """Whether the same request may succeed in a moment."""
-        if self.status in _PASSING_STATUSES:
+        if self.status in _TRANSIENT_STATUSES:
             return self.reason != UNTRUSTED
-        return _PASSING.search(self.message) is not None and "denied the request" not in self.message
+        if self.reason == "ServerTimeout":
+            return True
+        return _TRANSIENT.search(self.message) is not None and "denied the request" not in self.message
 
     @property
     def state(self) -> AccessState:

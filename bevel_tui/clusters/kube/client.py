@@ -349,7 +349,7 @@ class KubeClient(Transport):
             except ApiError as error:
                 if error.status == 410:
                     return
-                if not error.is_passing and error.status != 500:
+                if not error.is_transient and error.status != 500:
                     raise
             silent += 1
             if silent > 12:

@@ -200,7 +200,7 @@ def _may_repeat(method: str, failures: Sequence[_FailedAttempt], *, is_repeatabl
         return False
     if last.is_uncertain and not is_repeatable:
         return False
-    return last.error.is_passing or (method == "GET" and last.error.status == 500)
+    return last.error.is_transient or (method == "GET" and last.error.status == 500)
 
 
 async def _find_effect(look: Look, failures: Sequence[_FailedAttempt]) -> MutableObject | None:
@@ -213,7 +213,7 @@ async def _find_effect(look: Look, failures: Sequence[_FailedAttempt]) -> Mutabl
     try:
         return await look()
     except ApiError as error:
-        if error.is_passing:
+        if error.is_transient:
             raise failures[-1].error from None
         return None  # the user may lack the right to read
 

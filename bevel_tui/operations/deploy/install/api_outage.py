@@ -62,7 +62,7 @@ def _count_retries(error: ApiError | BevelError) -> int:
         return TIMES if error.code == Code.CLUSTER_UNREACHABLE else 0
     if error.reason == _HELM_LOGIN:
         return _TIMES_IF_ANSWERED
-    if not error.is_passing:
+    if not error.is_transient:
         return 0
     return _TIMES_IF_ANSWERED if error.status == 500 else TIMES
 
@@ -76,7 +76,7 @@ def check_response(outcome: HelmOutcome) -> HelmOutcome:
         raise ApiError(401, _HELM_LOGIN, f"Helm: {outcome.error}")
     if outcome.reason == "silent":
         answered = ApiError(500, "InternalError", f"Helm: {outcome.error}")
-        raise answered if answered.is_passing else ApiError(0, "Unreachable", answered.message)
+        raise answered if answered.is_transient else ApiError(0, "Unreachable", answered.message)
     return outcome
 
 
@@ -122,7 +122,7 @@ async def _wait_for_cluster(
             async with time_limit(_ANSWER):
                 is_still_ours = await _is_still_ours(run, cluster)
         except (TimeoutError, ApiError) as silence:
-            if isinstance(silence, ApiError) and not silence.is_passing:
+            if isinstance(silence, ApiError) and not silence.is_transient:
                 raise
             if loop.time() - began > PATIENCE:
                 raise error from None

@@ -1,4 +1,4 @@
-"""Which errors our requests outlast, against a server on loopback that stores one object."""
+"""Which errors are retried, against a server on loopback that stores one object."""
 
 import json
 
@@ -62,13 +62,43 @@ async def test_uncertain_creation_is_read_before_it_is_repeated(store, fault, ha
         (409, 'Operation cannot be fulfilled on resourcequotas "team": the object has been modified; please apply'),
         (500, "Internal error occurred: resource quota evaluation timed out"),
         (500, "Internal error occurred: resource quota evaluates timeout"),
+        (403, 'pods "a" is forbidden: status unknown for quota: team, resources: limits.cpu'),
+        (500, "The create operation against configmaps could not be completed at this time, please try again."),
     ],
 )
-async def test_fault_of_a_quota_passes_for_us_and_helm(store, fault):
+async def test_a_busy_quota_or_server_is_retried_by_us_and_for_helm(store, fault):
     store.faults = [(*fault, False)]
     await store.client.create(OBJECT)
     assert store.stored == OBJECT
     assert reason_of(f"INSTALLATION FAILED: failed pre-install: {fault[1]}") == "silent"
+
+
+@pytest.mark.parametrize(
+    ("cause", "is_transient"),
+    [
+        ("write tcp 10.0.0.2:4000->10.0.0.1:443: write: no buffer space available", True),
+        ("dial tcp [fd00::1]:6443: connect: host is down", True),
+        ("http2: client connection force closed via ClientConn.Close", True),
+        ("context deadline exceeded (Client.Timeout exceeded while awaiting headers)", True),
+        ("a wording of a future version of Go", True),
+        ("tls: failed to verify certificate: x509: certificate signed by unknown authority", False),
+        ("remote error: tls: expired certificate", False),
+        ("dial tcp: lookup api.test on 10.0.0.10:53: no such host", False),
+        ("getting credentials: exec: executable aws not found", False),
+        ("http: server gave HTTP response to HTTPS client", False),
+        ("Proxy Authentication Required", False),
+        ("context canceled", False),
+    ],
+)
+def test_a_request_without_a_response_is_transient_unless_its_cause_is_permanent(cause, is_transient):
+    failure = f'Post "https://api.test/apis?timeout=10s": {cause}'
+    assert (reason_of(f"UPGRADE FAILED: {failure}") == "silent") == is_transient
+    from_webhook = ApiError(500, "InternalError", f'failed calling webhook "a.test": {failure}')
+    assert from_webhook.is_transient == is_transient
+
+
+def test_the_timeout_of_a_hook_is_not_a_lost_connection():
+    assert reason_of('failed pre-install: Get "https://api.test/jobs/a": context deadline exceeded') == "hook"
 
 
 async def test_object_of_another_author_is_not_taken_for_ours(store):
