@@ -92,12 +92,17 @@ class BevelSource:
 
     def _download(self) -> Mapping[str, Tree]:
         reasons: list[str] = []
+        remedy = (
+            f"Check the connection and your proxy (HTTPS_PROXY). Or download {self._release.addresses[0]} on another "
+            "machine, and specify the file with --charts."
+        )
         code, message = Code.CHART_MISSING, f"The charts of Bevel {self._release.tag} could not be downloaded."
         for address in self._release.addresses:
             try:
                 charts = self._read_checked(ArchiveSource(address, partial(get_with_progress, address, self._report)))
             except FetchError as error:
                 reasons.append(str(error))
+                remedy = error.remedy or remedy
             except ValueError as error:
                 code, message = Code.CHART_DIFFERS, f"The download is not Bevel {self._release.tag}, and was not used."
                 reasons.append(f"{address}: {error}")
@@ -105,11 +110,7 @@ class BevelSource:
                 files = {f"{name}/{path}": content for name, tree in charts.items() for path, content in tree.items()}
                 self._cache.write(self._file_name, pack(files, "charts"))
                 return charts
-        remedy = (
-            f"Check the connection and your proxy (HTTPS_PROXY). Or download {self._release.addresses[0]} on another "
-            "machine, and specify the file with --charts."
-        )
-        raise BevelError(code, message, remedy=remedy, details=tuple(reasons))
+        raise BevelError(code, message, remedy=remedy, details=tuple(dict.fromkeys(reasons)))
 
     def _read_checked(self, archive: ArchiveSource) -> dict[str, Tree]:
         """Raises FetchError, and ValueError for the first chart that is missing or differs."""

@@ -199,7 +199,9 @@ def _read_chart(name: str, version: str, source: ChartLocation) -> SourceChart:
         remedy = None
         if isinstance(error, FetchError):
             flag = "--gateway-charts" if name in CHARTS else "--charts"
-            remedy = f"Check the connection to the source, or download the chart (helm pull) and specify the folder with {flag}."
+            remedy = error.remedy or (
+                f"Check the connection to the source, or download the chart (helm pull) and specify the folder with {flag}."
+            )
         elif isinstance(error, LookupError) and name in CHARTS and CHARTS[name].repository is not None:
             remedy = (
                 f"Omit --gateway-charts and charts.gateways, or download the chart into the source's folder: "

@@ -6,6 +6,7 @@ import contextlib
 import hashlib
 import http.client
 import logging
+import os
 import ssl
 import threading
 import time
@@ -33,16 +34,24 @@ TIMEOUT = 30.0
 MAX_BYTES = 64 << 20
 #: seconds between two reports of a slow download
 REPORT_INTERVAL = 5.0
+#: OpenSSL's X509_V_ERR codes for a chain that is self-signed, or that ends in no trusted authority
+_UNKNOWN_ISSUER = frozenset({2, 18, 19, 20, 21})
+#: where other tools are told about a company's certificate authority
+_CA_VARIABLES = ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "PIP_CERT", "GIT_SSL_CAINFO", "NODE_EXTRA_CA_CERTS")
 
 
 class FetchError(Exception):
     """A failed download.
 
-    `status` is the HTTP status and `headers` are those of the response; None if there was no response.
+    `status` is the HTTP status and `headers` are those of the response; None if there was no response. `remedy` is set if
+    there is better advice than to check the connection.
     """
 
-    def __init__(self, message: str, *, status: int | None = None, headers: Message | None = None) -> None:
+    def __init__(
+        self, message: str, *, status: int | None = None, headers: Message | None = None, remedy: str | None = None
+    ) -> None:
         super().__init__(message)
+        self.remedy = remedy
         self.status = status
         self.headers = headers
 
@@ -151,10 +160,26 @@ def get(
         raise FetchError(f"{hide_credentials(url)} ended the connection before the download was complete") from None
     except (OSError, ValueError, http.client.HTTPException) as error:
         reason = error.reason if isinstance(error, urllib.error.URLError) else error
+        if isinstance(reason, ssl.SSLCertVerificationError) and reason.verify_code in _UNKNOWN_ISSUER:
+            message = f"the TLS certificate for {urlsplit(url).hostname} was issued by an unknown authority"
+            raise FetchError(message, remedy=_advise_on_trust()) from None
         raise FetchError(f"{hide_credentials(url)} cannot be reached: {reason}") from None
     if len(body) > MAX_BYTES:
         raise FetchError(f"{hide_credentials(url)} is larger than {MAX_BYTES >> 20} MiB")
     return body
+
+
+def _advise_on_trust() -> str:
+    """Return the remedy for an unknown certificate authority, ready to paste if another tool is already set up for it."""
+    cause = "A proxy may be inspecting TLS, or the server uses a private CA."
+    current = os.environ.get("SSL_CERT_FILE")
+    for variable in _CA_VARIABLES:
+        path = os.environ.get(variable)
+        if path and path != current and Path(path).is_file():
+            return f'{cause} To trust the CAs in {variable}, run: export SSL_CERT_FILE="${variable}"'
+    if current:
+        return f"{cause} Add its CA certificate, in PEM format, to {current} (SSL_CERT_FILE)."
+    return f"{cause} Get its CA certificate in PEM format, and run: export SSL_CERT_FILE=/path/to/ca.pem"
 
 
 def _read_body(answer: http.client.HTTPResponse, progress: Callable[[int], None] | None) -> bytes:
