@@ -58,6 +58,7 @@ class Credentials:
         except (OSError, ValueError) as error:
             raise _unusable_entry_error(entry.context, error) from None
         self._stored = Credential(_read_token(entry.user, entry.context), pair)
+        _register_secrets(entry.user)
         self.entry = entry
         self.login = logins.find_login(_describe_plugin(entry)) if uses_plugin(entry.user) else None
 
@@ -109,7 +110,6 @@ class Credentials:
             yield "Authorization", f"Bearer {credential.token}"
         elif self._is_safe and (user.flag("username") or user.flag("password")):
             pair = f"{user.text('username')}:{user.text('password')}"
-            register_secret(user.text("password"))
             register_secret(pair)
             yield "Authorization", f"Basic {base64.b64encode(pair.encode()).decode()}"
 
@@ -164,6 +164,13 @@ def find_credentials(kubeconfig: str | None, context: str) -> Credentials:
     """
     entry = _connected_entries.get((kubeconfig_paths(kubeconfig), context))
     return Credentials(entry or validate_context.find_usable_entry(read(kubeconfig), context), kubeconfig)
+
+
+def _register_secrets(user: JsonView) -> None:
+    for key in ("token", "password", "client-key-data"):
+        register_secret(user.text(key))
+    for key in ("id-token", "refresh-token", "client-secret"):
+        register_secret(user.text("auth-provider", "config", key))
 
 
 def _unusable_entry_error(context: str, reason: object) -> BevelError:

@@ -22,6 +22,7 @@ from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.clusters.kube.tls import client_context
 from bevel_tui.records.errors import Code
+from bevel_tui.records.masking.known_secrets import register_secret
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.text.text_files import MIB, read_bytes
 
@@ -53,6 +54,7 @@ async def get_credential(config: Mapping[str, str], refused: Credential | None =
         if not isinstance(answer.get("id_token"), str):
             raise _login_error(config, "its response contains no ID token (the scope `openid` may be missing)")
         _tokens[key] = _read_id_token(answer["id_token"]), str(answer.get("refresh_token") or refresh_token)
+        register_secret(_tokens[key][1])
         return _tokens[key][0]
 
 
