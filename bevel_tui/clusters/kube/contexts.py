@@ -32,7 +32,10 @@ EntryKey = tuple[str, str]
 _PATHS = {"clusters": ("certificate-authority",), "users": ("client-certificate", "client-key", "tokenFile")}
 
 #: a file of 5,000 contexts with their certificates has about 20 MB, and with plugins 300,000 values
-MAX_SIZE, _MAX_VALUES = 64 << 20, 500_000
+MAX_SIZE = 24 << 20
+_MAX_VALUES = 500_000
+#: characters up to which a syntax error is explained; the parser that does so is too slow for more
+_MAX_EXPLAINED = 1 << 20
 
 #: types of the values in a kubeconfig (client-go, tools/clientcmd/api/v1/types.go). A list with one member means a list
 #: of that type; a mapping with the key "*" accepts any key. Keys that are missing here are ignored, as in kubectl.
@@ -315,7 +318,8 @@ def _parse_yaml(text: str, path: Path) -> object:
         position = f" (line {mark.line + 1}, column {mark.column + 1})" if mark else ""
         reason = ""
         try:  # this reader explains common mistakes
-            strict_yaml_parser.read(text)
+            if len(text) <= _MAX_EXPLAINED:
+                strict_yaml_parser.read(text)
         except strict_yaml_parser.YamlSyntaxError as better:
             reason = f": it {better.message}"
             position = f" (line {better.line}, column {better.column})" if better.line else position

@@ -178,3 +178,11 @@ def test_unknown_user_without_home_gets_a_temporary_one(monkeypatch: pytest.Monk
     monkeypatch.setattr("os.getuid", lambda: 54321)
     assert contexts.read().contexts == ()
     assert Path.home().is_dir()
+
+
+def test_an_oversized_kubeconfig_is_refused(tmp_path):
+    with (tmp_path / "huge").open("wb") as file:
+        file.truncate(30 << 20)
+    with pytest.raises(BevelError) as raised:
+        contexts.read(str(tmp_path / "huge"))
+    assert raised.value.message == f"The kubeconfig {tmp_path / 'huge'} is larger than 24 MiB, which is the limit."
