@@ -79,7 +79,7 @@ def terminal_taken() -> AbstractContextManager[None]:
     """Keep credential plugins away from the terminal while a full-screen program uses it. `log_in` still gets it."""
     from bevel_tui.clusters.terminal import TerminalUser, use_terminal
 
-    return use_terminal(TerminalUser(make_room=None))
+    return use_terminal(TerminalUser(suspend=None))
 
 
 async def repeat_unfinished_logins() -> int:

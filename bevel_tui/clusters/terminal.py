@@ -1,6 +1,6 @@
-"""Who uses the terminal. A login needs it, so each view that draws there says how it makes room.
+"""Lets an interactive login suspend whichever view is drawing on the terminal.
 
-The module imports nothing of the program: views above and logins below both use it.
+The module imports nothing from bevel-tui, because both views and logins use it.
 """
 
 from __future__ import annotations
@@ -9,21 +9,21 @@ import contextlib
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-#: Frees the terminal for the time of a context. It gets a function that ends the login, for Ctrl+C.
-MakeRoom = Callable[[Callable[[], None]], contextlib.AbstractContextManager[None]]
+#: Frees the terminal during a `with` block. Its argument cancels the login, for Ctrl+C.
+Suspend = Callable[[Callable[[], None]], contextlib.AbstractContextManager[None]]
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class TerminalUser:
-    """A view or a protocol that uses the terminal. Without `make_room`, no login gets it."""
+    """A view or a protocol that uses the terminal. Without `suspend`, no login gets it."""
 
-    make_room: MakeRoom | None
-    #: whether making room interrupts the user, so that it is only done for a login that needs a person
+    suspend: Suspend | None
+    #: whether suspending interrupts the user, so that it is only done for a login that needs a person
     is_full_screen: bool = True
 
 
 def keep_terminal(_give_up: Callable[[], None]) -> contextlib.AbstractContextManager[None]:
-    """The `MakeRoom` that changes nothing."""
+    """The `Suspend` that changes nothing."""
     return contextlib.nullcontext()
 
 
@@ -33,7 +33,7 @@ _users: list[TerminalUser] = []
 
 @contextlib.contextmanager
 def use_terminal(user: TerminalUser) -> Iterator[None]:
-    """Announce a user of the terminal for the time of the context."""
+    """Register a user of the terminal during the block."""
     _users.append(user)
     try:
         yield

@@ -1,4 +1,4 @@
-"""A screen makes room for a login, and returns after it. Runs and watches go on meanwhile, so the event loop must not wait."""
+"""Suspends the screen during an interactive login. Runs and watches continue, so this must not block the event loop."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _HEADING = "\nThe kubeconfig's credential plugin needs you to log in. Look below
 
 def offer_room(app: App[int]) -> contextlib.AbstractContextManager[object]:
     """While the context is open, logins can ask this application for the terminal."""
-    return use_terminal(TerminalUser(None if app.is_headless or app.is_web else partial(_make_room, app)))
+    return use_terminal(TerminalUser(None if app.is_headless or app.is_web else partial(_suspend, app)))
 
 
 async def log_in_again(app: App[int]) -> None:
@@ -34,7 +34,7 @@ async def log_in_again(app: App[int]) -> None:
 
 
 @contextlib.contextmanager
-def _make_room(app: App[int], give_up: Callable[[], None]) -> Iterator[None]:
+def _suspend(app: App[int], give_up: Callable[[], None]) -> Iterator[None]:
     loop = asyncio.get_running_loop()
     former_handler = signal.signal(signal.SIGINT, lambda *_: loop.call_soon_threadsafe(give_up))
     try:

@@ -86,7 +86,7 @@ async def test_a_line_that_hangs_for_a_while(scene: Scene, tmp_path: Path) -> No
 @fault("hanging connections", "a cluster that never answers is named with exit code 3; nothing is changed anywhere")
 @two
 async def test_a_line_that_hangs_from_the_start(scene: Scene, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(transport, "FIRST_ANSWER", 0.5)
+    monkeypatch.setattr(transport, "FIRST_RESPONSE_TIMEOUT", 0.5)
     with tapped(scene, tmp_path) as taps:
         taps["west"].hang()
         before = scene.writes("east")

@@ -242,7 +242,7 @@ async def test_unreachable_cluster_at_the_start_prevents_all_changes(scene: Scen
 @two
 @fault("one cluster dying half-way", "the others go on as far as their needs allow; the next start finishes")
 async def test_failed_cluster_does_not_stop_the_other(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(silence, "PATIENCE", 3.0)  # it is not worth more of a test's time
+    monkeypatch.setattr(silence, "OUTAGE_TIMEOUT", 3.0)  # it is not worth more of a test's time
     west = scene.servers["west"]
 
     def when(event: Any) -> Awaitable[None] | None:

@@ -1,4 +1,4 @@
-"""Lines at the end of a terminal that are drawn again and again, and disappear at the end. They make room for a login."""
+"""Lines at the end of a terminal that are redrawn in place and removed afterwards. A login can suspend them."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class TransientLines:
     def start(self) -> None:
         """Begin to use the terminal."""
         self._is_started = True
-        self._use.enter_context(use_terminal(TerminalUser(self._make_room, is_full_screen=False)))
+        self._use.enter_context(use_terminal(TerminalUser(self._suspend, is_full_screen=False)))
         self._draw()
 
     def show(self, text: Text) -> None:
@@ -42,7 +42,7 @@ class TransientLines:
         self._erase()
 
     @contextmanager
-    def _make_room(self, _give_up: Callable[[], None]) -> Iterator[None]:
+    def _suspend(self, _give_up: Callable[[], None]) -> Iterator[None]:
         self._erase()
         yield
         if self._is_started:

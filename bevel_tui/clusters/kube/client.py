@@ -129,14 +129,14 @@ class KubeClient(Transport):
 
     async def version(self) -> MutableObject:
         """Return the server's version document (``gitVersion``...)."""
-        answer: MutableObject = await self.request("GET", "/version", seconds=transport.FIRST_ANSWER)
-        return answer
+        response: MutableObject = await self.request("GET", "/version", seconds=transport.FIRST_RESPONSE_TIMEOUT)
+        return response
 
     async def get(self, ref: ObjectRef) -> MutableObject | None:
         """Return an object, or None if the object, its namespace or its kind does not exist."""
         with suppress_status(404):
-            answer: MutableObject = await self.request("GET", await self.path(ref))
-            return answer
+            response: MutableObject = await self.request("GET", await self.path(ref))
+            return response
         return None
 
     async def list(
@@ -155,16 +155,16 @@ class KubeClient(Transport):
     async def create(self, obj: Object) -> MutableObject:
         """Create an object. Raises ApiError 409 with reason AlreadyExists if it exists."""
         view = KubeObject(obj)
-        look = None if "generateName" in view.meta else partial(self._find_written, obj)
+        find_result = None if "generateName" in view.meta else partial(self._find_written, obj)
         path, query = await self.path(view.ref, named=False), {"fieldManager": self.manager}
-        answer: MutableObject = await self.request("POST", path, body=obj, query=query, look=look)
-        return answer
+        response: MutableObject = await self.request("POST", path, body=obj, query=query, find_result=find_result)
+        return response
 
     async def try_create(self, obj: Object) -> MutableObject:
         """Like `create`, as a dry run: the server admits and completes the object, but stores nothing."""
         path, query = await self.path(KubeObject(obj).ref, named=False), {"fieldManager": self.manager, "dryRun": "All"}
-        answer: MutableObject = await self.request("POST", path, body=obj, query=query, look=_find_nothing)
-        return answer
+        response: MutableObject = await self.request("POST", path, body=obj, query=query, find_result=_find_nothing)
+        return response
 
     async def try_patch(self, ref: ObjectRef, body: object) -> None:
         """Like `patch` with a merge patch, as a dry run."""
@@ -175,23 +175,25 @@ class KubeClient(Transport):
         """Apply an object with server-side apply, as this client's field manager unless another one is named."""
         query = {"fieldManager": manager or self.manager, "force": "true" if force else "false"}
         path = await self.path(KubeObject(obj).ref)
-        answer: MutableObject = await self.request("PATCH", path, body=obj, query=query, content_type=_PATCH["apply"])
-        return answer
+        response: MutableObject = await self.request("PATCH", path, body=obj, query=query, content_type=_PATCH["apply"])
+        return response
 
     async def replace(self, obj: Object, *, subresource: str | None = None) -> MutableObject:
         """Replace an object. If metadata.resourceVersion is set and the object has changed since, raises ApiError 409."""
         path = await self.path(KubeObject(obj).ref)
-        look = None if subresource else partial(self._find_written, obj, is_whole=True)
-        answer: MutableObject = await self.request("PUT", _add_subresource(path, subresource), body=obj, look=look)
-        return answer
+        find_result = None if subresource else partial(self._find_written, obj, is_whole=True)
+        response: MutableObject = await self.request(
+            "PUT", _add_subresource(path, subresource), body=obj, find_result=find_result
+        )
+        return response
 
     async def patch(
         self, ref: ObjectRef, body: object, *, kind: PatchType = "merge", subresource: str | None = None
     ) -> MutableObject:
         """Patch an object or its subresource (``status``, ``scale``)."""
         path, query = _add_subresource(await self.path(ref), subresource), {"fieldManager": self.manager}
-        answer: MutableObject = await self.request("PATCH", path, body=body, query=query, content_type=_PATCH[kind])
-        return answer
+        response: MutableObject = await self.request("PATCH", path, body=body, query=query, content_type=_PATCH[kind])
+        return response
 
     async def delete(
         self,
@@ -206,7 +208,9 @@ class KubeClient(Transport):
         if uid or version:
             body["preconditions"] = {key: value for key, value in (("uid", uid), ("resourceVersion", version)) if value}
         with suppress_status(404):
-            await self.request("DELETE", await self.path(ref), body=body, look=partial(self._find_deleted, ref, uid))
+            await self.request(
+                "DELETE", await self.path(ref), body=body, find_result=partial(self._find_deleted, ref, uid)
+            )
             return True
         return False
 
@@ -220,7 +224,7 @@ class KubeClient(Transport):
         return stored if _is_part_of(ours, theirs) and (not is_whole or _is_part_of(theirs, ours)) else None
 
     async def _find_deleted(self, ref: ObjectRef, uid: str | None) -> MutableObject | None:
-        """Return the server's answer to a deletion if the object is gone or going."""
+        """Return the response to a successful deletion if the object is gone or terminating."""
         metadata = KubeObject(await self.get(ref)).meta
         is_deleted = not metadata or "deletionTimestamp" in metadata or uid not in {None, metadata.get("uid")}
         return {"status": "Success"} if is_deleted else None
@@ -282,7 +286,7 @@ class KubeClient(Transport):
         return exec_streams.run(self, namespace, pod, container, command, stdin=stdin)
 
     def forward_port(self, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
-        """A port on 127.0.0.1 that leads to the pod's port. Raises ApiError if the cluster refuses."""
+        """Forward a port on 127.0.0.1 to the pod's port. Raises ApiError if the cluster refuses."""
         return port_forward.forward_port(self, namespace, pod, port)
 
     # ------------------------------------------------------------ watching

@@ -1,11 +1,11 @@
-"""The one owner of the credentials that plugins give. Requests, watches, streams and Helm all get them here.
+"""Runs credential plugins and caches their credentials. Requests, watches, streams and Helm all get them here.
 
-Nothing tells beforehand whether a plugin answers at once or waits for a person, so its time and its text decide that.
+There is no way to know in advance whether a plugin will wait for a person, so that is inferred from its duration and its output.
 
-- A login is *attended* if the user has chosen its context. Such logins run one at a time, and the plugin's text is shown.
-  Without a screen, the plugin gets the terminal as with kubectl. A screen only makes room when the plugin waits or fails.
-- A *listing* asks contexts that nobody has chosen. It does not wait for a person, and it starts no further entry of a
-  program that needs one.
+- A login is *attended* if the user has chosen its context. Such logins run one at a time, and the plugin's output is shown.
+  Without a screen, the plugin gets the terminal as with kubectl. A screen is only suspended when the plugin waits or fails.
+- A *listing* queries contexts that nobody has chosen. It does not wait for a person, and once a plugin has needed one, it does
+  not run that plugin for further users.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ from weakref import WeakKeyDictionary
 
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin, PluginRun
-from bevel_tui.clusters.terminal import MakeRoom, get_terminal_user, keep_terminal
+from bevel_tui.clusters.terminal import Suspend, get_terminal_user, keep_terminal
 from bevel_tui.debug_log import log_duration
 from bevel_tui.records.errors import Code
 from bevel_tui.tasks import run_tasks
 
 log = logging.getLogger(__name__)
 
-#: seconds after which a plugin is taken to wait for a person; the same if it has written a text
+#: seconds after which a plugin is assumed to be waiting for a person, without and with output
 SLOW, SLOW_WITH_TEXT = 10.0, 2.0
 #: seconds for a login without a terminal, and with one; device codes are valid for 15 minutes
 UNATTENDED_LIMIT, TERMINAL_LIMIT = 120.0, 900.0
@@ -90,7 +90,7 @@ def _get_loop_state() -> _LoopState:
 
 @contextlib.asynccontextmanager
 async def time_limit(seconds: float | None) -> AsyncIterator[asyncio.Timeout]:
-    """Like `asyncio.timeout`, but the time stands still while anything waits for a login."""
+    """Like `asyncio.timeout`, but the clock stops while anything is waiting for a login."""
     state = _get_loop_state()
     async with asyncio.timeout(None if state.waiters else seconds) as limit:
         state.limits[limit] = seconds
@@ -193,35 +193,35 @@ class Login:
         async with _get_loop_state().person:
             user = get_terminal_user()
             if self._attempt is not None and not self._attempt.task.done():
-                await self._show(self._attempt, user.make_room or keep_terminal)
+                await self._show(self._attempt, user.suspend or keep_terminal)
             elif time.time() < self._due and not is_asked:
                 return  # a listing was faster
-            elif is_asked:  # without `make_room`, the caller has freed the terminal
-                await self._hand_over(user.make_room or keep_terminal)
-            elif user.make_room is None:
+            elif is_asked:  # without `suspend`, the caller has freed the terminal
+                await self._hand_over(user.suspend or keep_terminal)
+            elif user.suspend is None:
                 await self._show(self._start(has_terminal=False), keep_terminal)
             elif not user.is_full_screen or self._plugin.mode == "Always":
-                await self._hand_over(user.make_room)
+                await self._hand_over(user.suspend)
             else:
-                await self._show(self._start(has_terminal=False), user.make_room)
+                await self._show(self._start(has_terminal=False), user.suspend)
                 if self._failure and self._failure.state == "plugin-failed" and not self._was_handed_over:
-                    await self._hand_over(user.make_room)  # it may have wanted to ask something
+                    await self._hand_over(user.suspend)  # it may have wanted to ask something
 
-    async def _hand_over(self, make_room: MakeRoom) -> None:
+    async def _hand_over(self, suspend: Suspend) -> None:
         """Run the plugin with the terminal."""
         attempt = self._start(has_terminal=True)
         self._was_handed_over = True
-        with make_room(attempt.give_up):
+        with suspend(attempt.give_up):
             await asyncio.wait([attempt.task])
 
-    async def _show(self, attempt: _Attempt, make_room: MakeRoom) -> None:
+    async def _show(self, attempt: _Attempt, suspend: Suspend) -> None:
         """Wait for a run without the terminal. Show its text if it takes long."""
         attempt.is_chosen = True
         await asyncio.wait([attempt.task], timeout=SLOW_WITH_TEXT)
         async with run_tasks(attempt.run.spoke.wait(), attempt.slow.wait()) as signs:
             await asyncio.wait(signs, return_when=asyncio.FIRST_COMPLETED)
         if not attempt.task.done():
-            with make_room(attempt.give_up):
+            with suspend(attempt.give_up):
                 attempt.run.show_text()
                 await asyncio.wait([attempt.task])
 

@@ -29,7 +29,7 @@ from bevel_tui.records.text.text_files import MIB, read_bytes
 #: seconds before the expiry at which a token is renewed (client-go, plugin/pkg/client/auth/oidc)
 _EARLY = 10
 #: timeout in seconds for a response of the provider
-_PATIENCE = 20.0
+_TIMEOUT_SECONDS = 20.0
 _RELOGIN = "Log in again with the tool that created the kubeconfig, such as kubelogin."
 
 #: the newest ID token and refresh token, by the settings in the kubeconfig
@@ -95,7 +95,7 @@ async def _request_json(
     if not url.startswith("https://") and not proxies.is_loopback(url):
         raise ValueError(f"{url} is not https")
     method = "GET" if form is None else "POST"
-    async with proxies.send_request(method, url, tls, _PATIENCE, data=form, headers=headers) as answer:
+    async with proxies.send_request(method, url, tls, _TIMEOUT_SECONDS, data=form, headers=headers) as answer:
         answer.raise_for_status()
         document = await answer.json(content_type=None)
         if not isinstance(document, dict):

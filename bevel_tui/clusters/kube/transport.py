@@ -1,7 +1,7 @@
 """HTTP requests to one API server, with credentials, retries and errors. `clusters.kube.client` interprets the responses.
 
 Requests, watches and streams all begin in `authorize`, so each of them gets a valid credential. `api_errors` says which
-errors pass.
+errors are transient.
 """
 
 from __future__ import annotations
@@ -33,12 +33,12 @@ log = logging.getLogger(__name__)
 FIELD_MANAGER = "bevel-tui"
 _TRIES = 4
 #: timeout in seconds for a response; listing all objects of a large cluster takes long
-ANSWER = 60.0
+RESPONSE_TIMEOUT = 60.0
 #: timeout in seconds for the first response, which shows whether the cluster responds; the request is sent twice
-FIRST_ANSWER = 10.0
+FIRST_RESPONSE_TIMEOUT = 10.0
 
 #: Reads whether a write has taken effect. Returns its result, or None if it has not.
-Look = Callable[[], Awaitable[MutableObject | None]]
+FindResult = Callable[[], Awaitable[MutableObject | None]]
 
 
 class _FailedAttempt(Exception):  # noqa: N818 - it says what happened
@@ -73,31 +73,31 @@ class Transport:
         raw: bool = False,
         accept: str | None = None,
         seconds: float | None = None,
-        look: Look | None = None,
+        find_result: FindResult | None = None,
     ) -> Any:
         """Send one request and return the response as JSON, or as text with `raw`. `seconds` limits one attempt.
 
-        The request is repeated a few times after a passing error, and once after a timeout. If a write may have taken
-        effect, `look` decides. Without it, only a write is repeated that does no harm twice. Raises ApiError.
+        The request is retried a few times after a transient error, and once after a timeout. If a write may have taken
+        effect, `find_result` checks that first. Without it, only idempotent writes are retried. Raises ApiError.
         """
         import aiohttp
 
-        seconds = seconds or ANSWER
+        seconds = seconds or RESPONSE_TIMEOUT
         timeout = aiohttp.ClientTimeout(total=seconds, sock_connect=min(seconds, 10))
-        is_repeatable = look is not None or (method != "POST" and "json-patch" not in content_type)
+        is_repeatable = find_result is not None or (method != "POST" and "json-patch" not in content_type)
         failures: list[_FailedAttempt] = []
         while True:
             sending = self.open(
                 method, path, body=body, query=query, content_type=content_type, accept=accept, timeout=timeout
             )
             try:
-                return await _read_answer(sending, len(failures), raw=raw)
+                return await _read_response(sending, len(failures), raw=raw)
             except _FailedAttempt as failure:
                 failures.append(failure)
             may_repeat = _may_repeat(method, failures, is_repeatable=is_repeatable)
             if may_repeat:
                 await asyncio.sleep(failures[-1].pause)
-            if look is not None and (result := await _find_effect(look, failures)):
+            if find_result is not None and (result := await _check_uncertain_write(find_result, failures)):
                 return result
             if not may_repeat:
                 raise failures[-1].error
@@ -129,7 +129,7 @@ class Transport:
                     self._build_url(path, query),
                     headers=headers,
                     body=body,
-                    _request_timeout=timeout or aiohttp.ClientTimeout(total=ANSWER, sock_connect=10),
+                    _request_timeout=timeout or aiohttp.ClientTimeout(total=RESPONSE_TIMEOUT, sock_connect=10),
                 )
                 response: aiohttp.ClientResponse = answer.response
                 entry.result = str(response.status)
@@ -203,22 +203,22 @@ def _may_repeat(method: str, failures: Sequence[_FailedAttempt], *, is_repeatabl
     return last.error.is_transient or (method == "GET" and last.error.status == 500)
 
 
-async def _find_effect(look: Look, failures: Sequence[_FailedAttempt]) -> MutableObject | None:
-    """Return the result of a write if one of its attempts has taken effect. Raises ApiError if the server does not tell.
+async def _check_uncertain_write(find_result: FindResult, failures: Sequence[_FailedAttempt]) -> MutableObject | None:
+    """Return the result of a write if one of its attempts has taken effect. Raises ApiError if that cannot be read.
 
-    An earlier attempt may take effect late, and then the last one has met a conflict.
+    An earlier attempt may take effect late, which makes the last one fail with a conflict.
     """
     if not any(failure.is_uncertain for failure in failures):
         return None
     try:
-        return await look()
+        return await find_result()
     except ApiError as error:
         if error.is_transient:
             raise failures[-1].error from None
         return None  # the user may lack the right to read
 
 
-async def _read_answer(sending: Awaitable[aiohttp.ClientResponse], attempt: int, *, raw: bool) -> Any:
+async def _read_response(sending: Awaitable[aiohttp.ClientResponse], attempt: int, *, raw: bool) -> Any:
     """Raises _FailedAttempt, and ApiError if the server is not an API server or a login fails."""
     import aiohttp
 

@@ -95,13 +95,13 @@ def open_screen(on_room):
     moves = []
 
     @contextlib.contextmanager
-    def make_room(give_up):
+    def suspend(give_up):
         moves.append("left")
         on_room(give_up)
         yield
         moves.append("returned")
 
-    with use_terminal(TerminalUser(make_room)):
+    with use_terminal(TerminalUser(suspend)):
         yield moves
 
 

@@ -95,7 +95,7 @@ async def test_silent_cluster_fails_only_its_own_steps(world: Any) -> None:
     ended = {e.step: e.outcome for e in events if e.type == "step-finished"}
     assert ended["west/beta/member"] == "failed"
     assert ended["east/check"] == "ok"
-    assert silence.PATIENCE <= events[-1].duration < silence.PATIENCE + 120
+    assert silence.OUTAGE_TIMEOUT <= events[-1].duration < silence.OUTAGE_TIMEOUT + 120
 
 
 async def test_run_stops_after_another_run_took_the_lease(world: Any) -> None:

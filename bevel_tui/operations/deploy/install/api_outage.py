@@ -26,7 +26,7 @@ from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ObjectRef, Step
 
 #: seconds without a response after which a cluster counts as lost; the upgrade of a control plane takes minutes
-PATIENCE = 300.0
+OUTAGE_TIMEOUT = 300.0
 #: maximum number of retries per step, in case the cluster responds to bevel-tui but never to Helm
 TIMES = 5
 #: the same if the server itself answers, so that a webhook that stays broken is reported soon
@@ -34,7 +34,7 @@ _TIMES_IF_ANSWERED = 3
 #: seconds between two checks whether the cluster responds; the pause grows by this value with each retry
 PAUSE = 2.0
 #: timeout in seconds for one check
-_ANSWER = 10.0
+_CHECK_TIMEOUT = 10.0
 #: client-go's messages about status 401, and about a plugin that cannot log in
 _REFUSED_LOGIN = re.compile(
     r"\bUnauthorized\b|asked for the client to provide credentials|must be logged in|getting credentials: exec"
@@ -119,12 +119,12 @@ async def _wait_for_cluster(
     run.emit(StepWaiting(step=step.id, cluster=cluster, waiting_for=(awaited,)))
     while not await cancel.pause(pause):
         try:
-            async with time_limit(_ANSWER):
+            async with time_limit(_CHECK_TIMEOUT):
                 is_still_ours = await _is_still_ours(run, cluster)
         except (TimeoutError, ApiError) as silence:
             if isinstance(silence, ApiError) and not silence.is_transient:
                 raise
-            if loop.time() - began > PATIENCE:
+            if loop.time() - began > OUTAGE_TIMEOUT:
                 raise error from None
             continue
         if is_still_ours:
