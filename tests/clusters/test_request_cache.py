@@ -128,6 +128,18 @@ async def test_the_cache_outlives_a_dry_run_but_not_the_observation(cluster):
         assert await client.get(REF) is not None
 
 
+async def test_a_read_after_a_watched_change_sees_it(cluster):
+    kubeconfig, _, colleague = cluster
+    with share_connections():
+        async with await connect_client("east", kubeconfig) as client:
+            async for change, obj in client.watch("v1", "ConfigMap", "default"):
+                if change == "SYNCED":
+                    await colleague.create(SETTINGS)
+                elif obj["metadata"]["name"] == REF.name:
+                    break
+            assert await client.get(REF) is not None
+
+
 async def test_a_run_that_waits_sees_changes(cluster):
     kubeconfig, _, colleague = cluster
     options = RunOptions(journal=False)

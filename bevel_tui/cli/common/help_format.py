@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Any
 
 import click
 
@@ -58,7 +59,7 @@ class GroupedCommand(click.Command):
         parameters = super().get_params(ctx)
         return [*parameters[: len(self.params)], _DEBUG, *parameters[len(self.params) :]]
 
-    def invoke(self, ctx: click.Context) -> object:
+    def invoke(self, ctx: click.Context) -> Any:
         """Run the command, and then show the bugs of its background tasks."""
         from bevel_tui.bug_reports import show_background_bugs
 

@@ -1,19 +1,19 @@
 """A client with a request cache: it sends each read once, and looks objects up in the lists that it already has.
 
-A cache is never refreshed or invalidated. It is dropped as a whole, when the observation ends (`clusters.shared_connections`) or
-the client writes. A response that arrives later goes into the dropped cache, where no new request looks. Responses are stored
-serialized, because callers modify the objects that they get.
+A cache is never refreshed or invalidated. It is dropped as a whole, when the observation ends (`clusters.shared_connections`).
+A client that writes or opens a watch is no longer observing either, so it drops its own. A response that arrives later goes into
+the dropped cache, where no new request looks. Responses are stored serialized, because callers modify them.
 """
 
 from __future__ import annotations
 
 import asyncio
 import marshal
-from collections.abc import Awaitable, Callable, Hashable
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
 from functools import partial
 from typing import Any, NamedTuple, TypeGuard, TypeVar, cast
 
-from bevel_tui.clusters.kube.client import ApiError, Key, KubeClient, Objects, Selection, identify
+from bevel_tui.clusters.kube.client import ApiError, Key, KubeClient, Objects, Selection, WatchEvent, identify
 from bevel_tui.clusters.kube.credentials import Credentials
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
 from bevel_tui.records.steps import ObjectRef
@@ -123,6 +123,10 @@ class CachingClient(KubeClient):
         items = [item for (namespace, _), item in cached.items.items() if not wanted or namespace in (None, wanted)]
         return list(map(_deserialize, items)), cached.version
 
+    def _follow(self, selection: Selection, version: str) -> AsyncIterator[WatchEvent]:
+        self.drop_cache()
+        return super()._follow(selection, version)
+
     async def _fetch_list(self, cache: _RequestCache, selection: Selection) -> _CachedList:
         send = partial(super()._list, selection)
 
@@ -130,7 +134,8 @@ class CachingClient(KubeClient):
             items, version = await send()
             return _CachedList({identify(item): marshal.dumps(item) for item in items}, version)
 
-        return await self._find_list(selection) or await cache.fetch(selection, read)
+        cached = await self._find_list(selection)
+        return await cache.fetch(selection, read) if cached is None else cached
 
     async def _find_list(self, selection: Selection) -> _CachedList | None:
         """Return a cached list with these objects, either of their namespace or of all namespaces."""
