@@ -345,9 +345,11 @@ async def test_connections_follow_the_renewed_certificate_of_a_plugin(tmp_path: 
     async with await KubeClient.connect("x", str(path)) as client:
         issue("second.test", now + 600)
         monkeypatch.setattr(time, "time", lambda: now + 290)
-        await client.version()
+        async with asyncio.timeout(30):
+            while names[-1] == "first.test":  # the renewal runs in the background
+                await client.version()
     await listener.close()
-    assert names == ["first.test", "second.test"]
+    assert (names[0], names[-1]) == ("first.test", "second.test")
 
 
 async def test_an_openid_login_is_renewed_with_verified_tls(server: Server, tmp_path: Path) -> None:
