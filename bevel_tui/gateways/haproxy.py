@@ -64,7 +64,8 @@ _LONGER_STREAMS = Correction(
 
 behaviours: dict[str, ChartBehaviour] = {
     HAPROXY.name: describe_pods(
-        HAPROXY.version, server_container(NAME, r"haproxy-ingress", 1.0, ServedPort(10253, "http"), kind="DaemonSet")
+        HAPROXY.version,
+        server_container(NAME, r"haproxy-ingress", 1.0, ServedPort(10253, "http"), kind="DaemonSet", program=NAME),
     )
 }
 
@@ -137,7 +138,6 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
     ports = ports_of(endpoints)
     # only the Service lists them, so a new node does not restart the gateway
     tcp_ports = [build_port(cluster, port, port) for port in ports if port not in (80, 443)]
-    hides_own_address = cluster.gateway_address is not None and network.dns_mode(cluster) == "external-dns"
     return {
         "fullnameOverride": NAME,
         "rbac": {"create": True, "security": {"enable": False}},
@@ -145,16 +145,15 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
             "kind": "DaemonSet",
             **(_WITHOUT_ROOT if network.has_current_defaults else {"image": {"tag": IMAGE_TAG}}),
             # without this the controller writes the nodes' addresses into every Ingress, and external-dns creates
-            # records for them
-            "publishService": {"enabled": True},
+            # records for them. With it, the controller refuses to start unless the Service has a load balancer's address
+            "publishService": {"enabled": cluster.gateway_address is None},
             # configuration snippets in annotations would give every user who may change an Ingress the controller's
             # rights
             "extraArgs": {
                 "disable-config-keywords": "*",
                 # 0.16 would also serve the Gateway API's objects of the cluster
                 **({"watch-gateway": "false"} if network.has_current_defaults else {}),
-                # external-dns would create records for the private address in the status of each Ingress
-                **({"update-status": "false"} if hides_own_address else {}),
+                **_publish_address(network, cluster),
             },
             "ingressClass": "haproxy",
             "ingressClassResource": {"enabled": True, "default": False},
@@ -173,6 +172,13 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
             **placement_values(network),
         },
     }
+
+
+def _publish_address(network: Network, cluster: Cluster) -> dict[str, str]:
+    """Return the arguments that put the public address into each Ingress, or no address: 0.14 has no option for it."""
+    if cluster.gateway_address is None:
+        return {}
+    return {"publish-address": cluster.gateway_address} if network.has_current_defaults else {"update-status": "false"}
 
 
 # ---------------------------------------------------------------- routes
@@ -248,7 +254,8 @@ def _build_pod(labels: dict[str, str], step: ReleaseStep) -> MutableObject:
             f"--configmap={namespace}/{NAME}",
             f"--ingress-class={controller['ingressClass']}",
             "--sort-backends",
-            f"--publish-service={namespace}/{NAME}",
+            *([f"--publish-service={namespace}/{NAME}"] if controller["publishService"]["enabled"] else []),
+            *(f"--{name}={value}" for name, value in controller["extraArgs"].items() if name == "publish-address"),
         ],
         "readinessProbe": {"httpGet": {"path": "/healthz", "port": 10253}, **controller["readinessProbe"]},
     }

@@ -114,9 +114,7 @@ async def check_cluster(
         remedies=remedies,
         names=NameChecks(domain, tuple(addresses), resolver, remedies, {} if others is None else others),
     )
-    # the status of an Ingress never has the public address
-    own_addresses = () if remedies.is_forwarded else tuple(addresses)
-    run.objects = ObjectChecks(edge, run.edge, own_addresses, kubectl(context))
+    run.objects = ObjectChecks(edge, run.edge, tuple(addresses), kubectl(context))
     async with run_tasks(run.all(endpoints)) as (work,):
         while (result := await run.results.get()) is not None:
             yield result

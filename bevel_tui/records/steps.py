@@ -468,7 +468,7 @@ class AddressStep(Step):
     @property
     def forwarding_targets(self) -> str:
         """The machines that respond on the node ports."""
-        return "the nodes that run a gateway pod" if self.is_traffic_local else "any of the cluster's nodes"
+        return "the nodes that run a gateway pod" if self.is_traffic_local else "any node"
 
     @property
     def annotated_service(self) -> ObjectRef:

@@ -25,9 +25,10 @@ def load_catalogue() -> Catalogue:
 
 def load_programs() -> Mapping[str, Callable[[PodContext], Awaitable[None]]]:
     """The programs of all containers, by the names in the catalogue."""
+    from bevel_tui.sandbox.gateway.programs import CONTAINERS
     from bevel_tui.sandbox.ledgers.common import jobs
 
-    programs = dict(jobs.CONTAINERS)
+    programs = {**jobs.CONTAINERS, **CONTAINERS}
     for module in _load_modules("programs"):
         programs.update(module.CONTAINERS)
     return programs

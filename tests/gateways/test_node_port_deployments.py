@@ -47,7 +47,7 @@ def list_complaints(events):
 
 def list_forwarding(events, *, is_effect):
     notices = [each for each in events if isinstance(each, Notice) and each.code == "forward-ports"]
-    return sorted(each.text for each in notices if each.is_effect == is_effect)
+    return [each.text for each in notices if each.is_effect == is_effect and EAST in each.text]
 
 
 async def read_node_ports(client):
@@ -65,15 +65,16 @@ async def test_node_ports_survive_a_new_node_and_a_stop(tmp_path):
 
         settings = (*NODE_PORTS, ("clusters.0.gateway_node_ports", {"80": 32000}))
         events = await run(api.deploy, make_pair("besu", "haproxy", *settings))
-        assert list_forwarding(events, is_effect=False)[0].startswith(
-            f"In cluster east, forward TCP 80 -> 32000, 15010 -> 31010 from {EAST} to the nodes that run a gateway pod: "
+        (notice,) = list_forwarding(events, is_effect=False)
+        assert notice.startswith(
+            f"Forward TCP 80 -> 32000, 15010 -> 31010 from {EAST} to the nodes that run a gateway pod in cluster east: "
             "east-node-1 (10.0.0.1)"
         )
 
         grown = make_pair("besu", "haproxy", *settings, ("organizations.0.besu.members", 1))
         (effect,) = list_forwarding(await run(api.deploy, grown, check=False), is_effect=True)
-        assert "15011 -> 31011" in effect
-        assert "15010" not in effect
+        assert effect.startswith("Forward TCP 15011 -> 31011 from")
+        assert "east-node-1 (10.0.0.1)" in effect
         await run(api.destroy, grown)
         await run(api.deploy, grown, check=False)
         assert await read_node_ports(east) == {80: 32000, 15010: 31010, 15011: 31011}

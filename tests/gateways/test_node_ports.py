@@ -77,8 +77,17 @@ def test_charts_get_the_node_ports_and_the_endpoints_stay(gateway):
     assert {port["port"]: port["nodePort"] for port in ports} == plan.step("east/address").node_ports != {}
     assert service["annotations"]["external-dns.alpha.kubernetes.io/target"] == ADDRESS
     assert plan.endpoints == build(make_network(gateway)).endpoints
-    targets = "the nodes that run a gateway pod" if gateway == "haproxy" else "any of the cluster's nodes"
+    targets = "the nodes that run a gateway pod" if gateway == "haproxy" else "any node"
     assert f"forward to {targets}:" in render.text(plan)
+
+
+@pytest.mark.parametrize(
+    ("defaults", "argument"), [(2026, ("publish-address", ADDRESS)), (2024, ("update-status", "false"))]
+)
+def test_haproxy_does_not_publish_a_service_without_an_address(defaults, argument):
+    controller = build(make_network("haproxy", NODE_PORTS, defaults=defaults)).step("east/gateway").values["controller"]
+    assert controller["publishService"] == {"enabled": False}
+    assert argument in controller["extraArgs"].items()
 
 
 @pytest.mark.parametrize(

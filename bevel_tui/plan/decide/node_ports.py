@@ -12,7 +12,7 @@ from bevel_tui.reachability.gateway_addresses import is_ip
 from bevel_tui.records.effects import make_effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
-from bevel_tui.records.gateways.node_ports import format_forwarding
+from bevel_tui.records.gateways.node_ports import describe_forwarding, format_forwarding, list_machines
 from bevel_tui.records.network import NODE_PORT_FIREWALL
 from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step
@@ -30,10 +30,9 @@ def judge_node_ports(proposal: Proposal) -> Proposal:
         gateway = KubeService(next((each for each in services if _is_gateway(step, each)), None))
         open_ports = _read_node_ports(gateway).items() if gateway.type == "NodePort" else ()
         if added := dict(step.node_ports.items() - open_ports):
-            text = (
-                f"cluster {step.cluster} needs these TCP ports forwarded from {step.public_address} to "
-                f"{step.forwarding_targets}: {format_forwarding(added)}"
-            )
+            nodes = proposal.running.list_if_allowed(step.cluster, "v1", "Node")
+            pods = proposal.running.list_if_allowed(step.cluster, "v1", "Pod", step.service.namespace)
+            text = describe_forwarding(replace(step, node_ports=added), list_machines(step, gateway, nodes, pods))
             effects.append(make_effect("forward-ports", step.cluster, text, "warning"))
     return replace(proposal, effects=(*proposal.effects, *effects))
 

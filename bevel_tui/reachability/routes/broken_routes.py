@@ -197,7 +197,7 @@ class RouteChecker:
         for route in self.edge.routes:
             if route.serves(endpoint.host) and route.gateway == self.edge.name and (stated := _read_addresses(route)):
                 addresses_by_route[route.words] = stated
-        if not addresses_by_route or not addresses:
+        if not addresses_by_route:
             return None
         right = normalize_addresses(addresses)
         for route_name, stated_addresses in addresses_by_route.items():

@@ -6,12 +6,15 @@ added or removed, after a stop, and in `export`. Users copy these numbers into t
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.records.network import Cluster
+from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
 from bevel_tui.records.steps import AddressStep
+from bevel_tui.records.text.enumerations import join_names
 
 _FIRST, _COUNT = 30000, 2000
+_MAX_NAMED_MACHINES = 8
 
 
 def choose_node_port(cluster: Cluster, port: int) -> int:
@@ -24,13 +27,32 @@ def map_node_ports(cluster: Cluster, ports: Iterable[int]) -> dict[int, int]:
     return {port: choose_node_port(cluster, port) for port in ports} if cluster.uses_node_ports else {}
 
 
-def describe_forwarding(step: AddressStep) -> str:
+def list_machines(
+    step: AddressStep, service: KubeService, nodes: Iterable[Object], pods: Iterable[Object]
+) -> list[str]:
+    """Return the nodes that respond on the node ports, as ``name (address)``. `pods` are those of the gateway's namespace."""
+    responding = [KubeObject(node) for node in nodes]
+    if step.is_traffic_local:
+        selected = [pod for pod in map(Pod, pods) if service and service.selector.items() <= pod.labels.items()]
+        responding = [node for node in responding if any(pod.pod_spec.node_name == node.name for pod in selected)]
+    return sorted(map(_describe_node, responding))
+
+
+def _describe_node(node: KubeObject) -> str:
+    addresses = [
+        entry.text("address") for entry in node.status.parts("addresses") if entry.text("type") == "InternalIP"
+    ]
+    return f"{node.name} ({addresses[0]})" if addresses else node.name
+
+
+def describe_forwarding(step: AddressStep, machines: Sequence[str] = ()) -> str:
     """Return what the user must set up for a gateway with a public address, as a sentence without a full stop."""
     if step.node_ports:
         ports, target = format_forwarding(step.node_ports), step.forwarding_targets
     else:
         ports, target = ", ".join(map(str, step.ports)), "the address of the gateway's Service"
-    return f"In cluster {step.cluster}, forward TCP {ports} from {step.public_address} to {target}"
+    names = f": {join_names(machines, most=_MAX_NAMED_MACHINES)}" if machines else ""
+    return f"Forward TCP {ports} from {step.public_address} to {target} in cluster {step.cluster}{names}"
 
 
 def format_forwarding(node_ports: Mapping[int, int]) -> str:

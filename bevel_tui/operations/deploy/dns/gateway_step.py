@@ -9,11 +9,11 @@ from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.network.rules.load_balancers import describe_ended_tls
-from bevel_tui.operations.deploy.dns.forwarding import describe_machines
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.records.events import AddressKnown
 from bevel_tui.records.gateways.gateway_service import convert_to_service
+from bevel_tui.records.gateways.node_ports import describe_forwarding, list_machines
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
@@ -125,7 +125,17 @@ async def _record_addresses(ctx: RunContext, step: AddressStep, service: KubeSer
     name = f"{step.service.namespace}/{step.service.name}"
     ctx.emit(AddressKnown(step=step.id, cluster=step.cluster, service=name, addresses=addresses))
     if step.node_ports:
-        ctx.notify(step, await describe_machines(ctx.access(step).client, step, service), code="forward-ports")
+        machines = await _read_machines(ctx.access(step), step, service)
+        ctx.notify(step, f"{describe_forwarding(step, machines)}.", code="forward-ports")
+
+
+async def _read_machines(access: ConnectedCluster, step: AddressStep, service: KubeService) -> list[str]:
+    try:
+        nodes = await access.client.list("v1", "Node")
+        pods = await access.client.list("v1", "Pod", step.service.namespace)
+    except ApiError:  # the names are only a convenience
+        return []
+    return list_machines(step, service, nodes, pods)
 
 
 def is_gateway_new(ctx: RunContext, step: Step) -> bool:
