@@ -122,6 +122,8 @@ async def write_files(
         try:
             files |= await read_client_files(network, None, kubeconfig)
         except BevelError as error:  # the addresses are useful without access to a cluster
+            if error.code is Code.DESTRUCTIVE:  # a context leads to the wrong cluster
+                raise
             missing.append(f"files of the client program: {error.message}")
     folder.write_export(output, files, {}, force=force)
     return tuple(sorted(files)), tuple(missing)

@@ -14,6 +14,7 @@ from bevel_tui.api.backup_files import RestoreOptions, choose_kubeconfig, open_b
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text.shell import quoted
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -96,6 +97,9 @@ def command(
     restored = replace(backup, volumes=()) if without_volumes else backup
     asyncio.run(restore_files(restored, wanted, tell=printer.line, warn=partial(click.echo, err=True)))
     printer.line("Now deploy the network with its preset: bevel-tui deploy --preset FILE")
+    if target_context != backup.context:
+        flags = f"--context {quoted(target_context)}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
+        printer.line(f"If this was a drill, don't deploy. Delete the copy: bevel-tui cleanup {backup.network} {flags}")
 
 
 def _ask_passphrase(key: Path) -> str:

@@ -1,4 +1,4 @@
-"""The placement check of commands that only read. The others pass it in `decide`."""
+"""The placement check of commands that only read, and of repairs. The others pass it in `decide`."""
 
 from __future__ import annotations
 
@@ -7,11 +7,12 @@ from collections.abc import Mapping
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.clusters.read_answers import begin_observation
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.placement_rules import list_outsider_uses
-from bevel_tui.plan.running.running import Forbidden, NoAnswer
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running
 
 
 async def require_members(network: Network, clusters: Mapping[str, ConnectedCluster]) -> None:
@@ -20,5 +21,14 @@ async def require_members(network: Network, clusters: Mapping[str, ConnectedClus
     Records that cannot be read prove nothing, because these commands need no right to them.
     """
     with contextlib.suppress(Forbidden, NoAnswer):
-        uses = await evaluate(list_outsider_uses, begin_observation(network, clusters), clusters)
-        loss_gate.enforce(loss_gate.judge(uses))
+        await evaluate(_refuse_outsiders, begin_observation(network, clusters), clusters)
+
+
+async def require_member(network: str, access: ConnectedCluster) -> None:
+    """Like `require_members`, by the records of one cluster alone."""
+    with contextlib.suppress(Forbidden, NoAnswer):
+        await evaluate_in(access, _refuse_outsiders, network)
+
+
+def _refuse_outsiders(running: Running) -> None:
+    loss_gate.enforce(loss_gate.judge(list_outsider_uses(running)))

@@ -34,6 +34,9 @@ NOT_HERE = {
     r"age-keygen |bevel-tui backup .*age1\.\.\.|bevel-tui restore ": (
         "a key of the reader: tests/operations/backup/test_sealed_backup.py and test_restore.py make theirs"
     ),
+    r"bevel-tui cleanup |.*(--context (spare|old-west)|west=new-west)": (
+        "a further cluster: tests/operations/backup/test_drill_and_move.py runs the drill and the move"
+    ),
     r"bevel-tui renew ": "a Fabric network, and Besu's is deployed here: tests/operations/renewal/test_renewal.py renews one",
     r"pip install \./bevel-tui$": "the wheel, which tests/package installs in empty environments",
     r'echo "\$KUBECONFIG_TEXT"': "would write over the kubeconfig of the other commands with a secret of the reader",

@@ -88,7 +88,7 @@ def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[Ne
     ]
     warnings = [notice.text for notice in view.notices if notice.level == "warning" and not notice.is_effect]
     sections = [
-        _Section("Changed", _list_changes(view)),
+        _Section("Changed", [*filter(None, [_count_releases(view)]), *_list_effects(view)]),
         _Section("Warnings", list(dict.fromkeys(warnings))),
         _Section("Notes", notes),
         _Section("Next", [step.command for step in steps]),
@@ -127,14 +127,20 @@ def _describe_simulation(view: RunView) -> list[str]:
     return [f"simulated clusters{' and placeholder charts' if has_placeholders else ''}; no containers were started"]
 
 
-def _list_changes(view: RunView) -> list[str]:
-    effects = [notice.text for notice in view.notices if notice.is_effect]
+def _list_effects(view: RunView) -> list[str]:
+    return [notice.text for notice in view.notices if notice.is_effect]
+
+
+def _count_releases(view: RunView) -> str:
     actions = Counter(step.applied.action for step in view.steps.values() if step.applied is not None)
-    releases = ", ".join(f"{plural(count, 'release')} {_ACTIONS.get(name, name)}" for name, count in actions.items())
+    return ", ".join(f"{plural(count, 'release')} {_ACTIONS.get(name, name)}" for name, count in actions.items())
+
+
+def _list_changes(view: RunView) -> list[str]:
     has_changed = any(
         step.state == "ok" and step.kind not in ("check", "address", "dns", "cluster") for step in view.steps.values()
     )
-    return [releases or ("objects, but no release" if has_changed else "nothing"), *effects]
+    return [_count_releases(view) or ("objects, but no release" if has_changed else "nothing"), *_list_effects(view)]
 
 
 def _list_warnings(view: RunView) -> list[str]:

@@ -12,7 +12,7 @@ from typing import Protocol, TypeVar
 
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.plan.decide.placement_rules import explain_outsiders
-from bevel_tui.plan.running.placement import Site, resolve_placement, select_named_sites, select_sites
+from bevel_tui.plan.running.placement import Site, Standing, resolve_placement, select_named_sites, select_sites
 from bevel_tui.plan.running.stored_records import StoredHistory
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import Access
@@ -36,7 +36,7 @@ Seen = TypeVar("Seen", bound=WatchedCluster)
 
 @dataclass(frozen=True, slots=True)
 class WatchedNetwork:
-    """The clusters whose records describe a network, or the `conflict` that keeps it out of the watch."""
+    """The clusters whose records describe a network, and the `conflict` if the user has named one that is no member."""
 
     sites: Mapping[ContextChoice, Site]
     conflict: BevelError | None = None
@@ -51,7 +51,10 @@ def place_preset(sites: Mapping[ContextChoice, Site], ways: Mapping[str, Context
     """Return the sites that count for a preset whose clusters have these `ways`."""
     placement = resolve_placement({name: sites[way] for name, way in ways.items() if way in sites})
     counted = {way for name, way in ways.items() if name not in placement.ignored}
-    return WatchedNetwork({way: site for way, site in sites.items() if way in counted})
+    # a cluster that is being added looks dropped until the others have been read again
+    former = placement.select(Standing.RETIRED, Standing.DISPUTED)
+    conflict = explain_outsiders((placement.standings[name] for name in former), sites.values())
+    return WatchedNetwork({way: site for way, site in sites.items() if way in counted}, conflict)
 
 
 def place_found_network(sites: Mapping[ContextChoice, Site], named_ways: Collection[ContextChoice]) -> WatchedNetwork:

@@ -23,6 +23,7 @@ from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import NetworkOperation, evaluate_in
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import installed_objects
+from bevel_tui.clusters.require_members import require_member
 from bevel_tui.operations.deploy.install.changed_workloads import take_back_revision
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
 from bevel_tui.plan.running.running import Forbidden
@@ -46,6 +47,8 @@ async def perform(action: Action, kubeconfig: str | None) -> ActionDone:
     access = ConnectedCluster(action.cluster, action.context, Path(own_kubeconfig) if own_kubeconfig else None, client)
     readers: Readers = {RevisionObjects: lambda asked: installed_objects(client, asked.namespace, asked.secret)}
     try:
+        if action.network:
+            await require_member(action.network, access)
         async with _take_turn(action, access, kubeconfig):
             proposal = await evaluate_in(access, partial(decide_repair, action), readers=readers)
             return await execute(proposal, access, action)

@@ -123,8 +123,8 @@ class Watching:
         self._inventories: dict[str, str] = {}
         #: the records of each network by the way to their cluster, those that changed last at the end
         self._sites: dict[str, dict[ContextChoice, Site]] = {}
-        #: why a network is left out: a named context holds a copy of it, or is a former member
-        self.conflicts: dict[str, BevelError] = {}
+        #: by network: a context that the user has named holds a copy of it, or is a former member
+        self._conflicts: dict[str, BevelError] = {}
         #: the recorded state of each network
         self._founding: dict[str, dict[str, str]] = {}
         self._tasks: dict[ContextChoice, asyncio.Task[None]] = {}
@@ -214,12 +214,16 @@ class Watching:
             await gather_or_stop(*(feed.read_again() for feed in self._list_shown_feeds()))
 
     async def snapshots(self, *, patience: float = PATIENCE) -> AsyncGenerator[Snapshot, None]:
-        """Yield snapshots without end. The first one waits `patience` seconds for slow clusters."""
+        """Yield snapshots without end. The first one waits `patience` seconds for slow clusters.
+
+        Raises BevelError as `refuse_conflicts` does.
+        """
         async with limit_time(patience):  # also during a login
             await self.settled(patience)
         last: Snapshot | None = None
         while True:
             self._changed.clear()
+            self.refuse_conflicts()
             snapshot = self.now()
             if last is None or _is_different(last, snapshot):
                 last = snapshot
@@ -228,11 +232,19 @@ class Watching:
                 await self._changed.wait()
                 await asyncio.sleep(DEBOUNCE)
 
+    def refuse_conflicts(self) -> None:
+        """Raise BevelError if the user has named a copy or a former member, and no other network is left to show.
+
+        A diagnosis of such a cluster would advise starting its nodes, whose keys are in use elsewhere.
+        """
+        if self._conflicts and self._documents.keys() <= self._conflicts.keys():
+            raise next(iter(self._conflicts.values()))
+
     def now(self) -> Snapshot:
         """Return the current snapshot of all clusters."""
         self._update_feeds()
         clusters = tuple(feed.snapshot(aged=AGED) for feed in self._list_shown_feeds())
-        recorded = (self.describe(name) for name in self._facts if name not in self.conflicts)
+        recorded = (self.describe(name) for name in self._facts if name not in self._conflicts)
         networks = (replace(one, voters=self.voters[one.name]) if one.name in self.voters else one for one in recorded)
         snapshot = Snapshot(time.time(), clusters, tuple(networks))
         for network in snapshot.networks:
@@ -393,8 +405,8 @@ class Watching:
         for each in self.feeds.values():
             members = {name: network.sites[each.way] for name, network in placed.items() if each.way in network.sites}
             each.roles = {name: site.cluster for name, site in members.items() if site.cluster}
-        self.conflicts = {name: network.conflict for name, network in placed.items() if network.conflict}
-        for name in self.conflicts:
+        self._conflicts = {name: network.conflict for name, network in placed.items() if network.conflict}
+        for name in self._conflicts.keys() - self._preset_names:
             self._documents.pop(name, None)
             self._inventories.pop(name, None)
         shown = {name: network.choose_history() for name, network in placed.items() if network.sites}
@@ -611,8 +623,7 @@ async def _read_once(
 ) -> Snapshot:
     async with Watching(wanted, is_single=True) as watching, run_tasks(_show_meanwhile(watching, show)):
         await watching.settled(within)
-        if watching.conflicts and not watching.networks():
-            raise next(iter(watching.conflicts.values()))
+        watching.refuse_conflicts()
         from bevel_tui.operations.watch.checks import examine_once
         from bevel_tui.operations.watch.network_verdict import read_verdict
 

@@ -43,7 +43,7 @@ _EXPLANATIONS = {
     Standing.RETIRED: _Explanation(
         "Cluster {cluster} of network {network} has moved away from context {context}.",
         "Use the context of the new cluster. To move back, restore a new backup into this one, then deploy "
-        f"(docs/moving.md).\n{_CLEAN_UP}",
+        f"(docs/reference/moving.md).\n{_CLEAN_UP}",
     ),
     Standing.DROPPED: _Explanation(
         "Cluster {cluster} in context {context} is no longer part of network {network}.",
@@ -115,7 +115,8 @@ def _compare_homes(outsider: SiteStanding, sites: Iterable[Site]) -> str:
     )
     recorded = ", ".join(filter(None, facts))
     here = f"UID {site.uid}" if site.uid else "an unreadable UID"
-    return f"context {site.context} has {here}, but the records in {witness.context} place {site.cluster} at {recorded}"
+    source = "its own records" if witness is site else f"the records in {witness.context}"
+    return f"context {site.context} has {here}, but {source} place {site.cluster} at {recorded}"
 
 
 def list_outsider_uses(running: Running, accepted: Iterable[Standing] = ()) -> list[Effect]:

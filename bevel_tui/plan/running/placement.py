@@ -126,7 +126,8 @@ def find_standing(site: Site, sites: Iterable[Site]) -> SiteStanding:
     if not site.is_deployed:
         return _find_restored_standing(site, claims)
     if site.history.successor is not None:
-        return SiteStanding(site, Standing.RETIRED, site.history.successor, site)
+        witness = next((peer for home, peer in claims if home == site.history.successor), site)
+        return SiteStanding(site, Standing.RETIRED, site.history.successor, witness)
     if own is None:
         return SiteStanding(site, Standing.MEMBER)
     if own.uid != site.identity:  # another program has cloned the cluster

@@ -1,4 +1,4 @@
-"""The procedures of docs/moving.md on simulated clusters: a restore drill, a move, the way back, and their cleanup."""
+"""The procedures in the manual on simulated clusters: a restore drill, a move, the way back, and their cleanup."""
 
 from __future__ import annotations
 
