@@ -271,12 +271,15 @@ def select_sites(sites: Sequence[Site]) -> list[SiteGroup]:
     The outsiders are those that may be the real home of their cluster, so that the user has to choose.
     """
     groups = []
-    for group in group_sites(sites):
-        taken = {site.cluster for site in group.sites}
-        rivals = [each for each in group.outsiders if each.standing is Standing.UNCONFIRMED]
-        rivals += [e for e in group.outsiders if e.standing is Standing.DISPUTED and e.site.cluster not in taken]
-        groups.append(SiteGroup(group.sites, tuple(rivals)))
+    for group in _group_sites(sites):
+        rivals = tuple(each for each in group.outsiders if _may_be_home(each, group.sites))
+        groups.append(SiteGroup(group.sites, rivals))
     return groups
+
+
+def _may_be_home(outsider: SiteStanding, members: Iterable[Site]) -> bool:
+    is_replaced = any(member.cluster == outsider.site.cluster for member in members)
+    return outsider.standing is Standing.UNCONFIRMED or (outsider.standing is Standing.DISPUTED and not is_replaced)
 
 
 def select_named_sites(named: Sequence[Site], others: Sequence[Site], assigned: Collection[str]) -> list[SiteGroup]:
@@ -286,7 +289,7 @@ def select_named_sites(named: Sequence[Site], others: Sequence[Site], assigned: 
     and the rules of the command then decide whether it may.
     """
     groups = []
-    for group in group_sites((*named, *others)):
+    for group in _group_sites((*named, *others)):
         outsiders = [each for each in group.outsiders if each.site in named]
         replacements = [each for each in outsiders if each.site.context in assigned and each.standing in _ASSIGNABLE]
         chosen = [*(each.site for each in replacements), *(site for site in group.sites if site in named)]
@@ -315,7 +318,7 @@ def _has_all_homes(sites: Sequence[Site]) -> bool:
     return {name for site in sites for name in site.homes} <= {site.cluster for site in sites}
 
 
-def group_sites(sites: Sequence[Site]) -> list[SiteGroup]:
+def _group_sites(sites: Sequence[Site]) -> list[SiteGroup]:
     """Split the sites with one network name into networks, because one preset can serve staging and production.
 
     A copy or former member counts as a network of its own only if none of its network's members is among the sites.

@@ -82,6 +82,8 @@ async def test_a_drill_a_move_and_the_way_back(tmp_path: Path) -> None:
         await api.restore_backup(backup, "spare", kubeconfig=str(drill_kubeconfig))
         writes = count_writes(sandbox, "east", "west")
         assert (await bevel_tui(sandbox, "destroy", "pay", "--context", "spare", "--purge-data"))[0] == 2
+        purge = api.RunOptions(kubeconfig=kubeconfig, journal=False, purge_data=True)
+        assert [event async for event in api.destroy(MOVED, purge)][-1].code == Code.DESTRUCTIVE
         assert await deploy(sandbox, MOVED) == Code.DESTRUCTIVE  # the nodes in west still run
         with pytest.raises(BevelError, match="Context spare holds a copy"):
             await api.domains(MOVED, api.RunOptions(kubeconfig=kubeconfig))
