@@ -21,7 +21,7 @@ from bevel_tui.diagnosis.health.judge import WORKS
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.operations.watch.read_evidence import open_reader
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.masking.object_masking import mask_object
+from bevel_tui.records.masking.object_masking import mask_foreign_values, mask_object
 from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -126,7 +126,7 @@ class EvidenceReader:
         """One whole Kubernetes object as YAML, with arguments and the data of a ConfigMap. A Secret has only its keys."""
         obj = await self._get(await self._find_cluster(cluster), kind, namespace, name, api_version)
         # YAML escapes and folds long strings, after which the mask would not recognize a secret in them
-        masked = self._make_redaction().tree("", mask_object(obj.json))
+        masked = self._make_redaction().tree("", mask_object(mask_foreign_values(obj.json)))
         lines = yaml.safe_dump(masked, sort_keys=False, width=200).splitlines()
         return self._answer(lines, contains, skip, is_masked=True)
 

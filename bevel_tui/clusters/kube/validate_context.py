@@ -20,6 +20,8 @@ from bevel_tui.records.text.shell import quoted
 EXEC_VERSIONS = ("client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1")
 _MODES = ("Never", "IfAvailable", "Always")
 CORRECT_ENTRY = "Fetch the kubeconfig from the provider again, or correct the entry."
+#: the output has private keys, so it goes into a private file
+_SAVE_KUBECONFIG = "(umask 077; kubectl config view --raw --flatten > flat.kubeconfig)"
 #: what `kubectl config view` without --raw writes instead of secrets
 _HIDDEN = ("DATA+OMITTED", "REDACTED")
 #: login methods that client-go has removed, and the command that configures the replacement
@@ -165,7 +167,7 @@ def _check_hidden_values(body: JsonView) -> Reasons:
         if value in _HIDDEN:
             yield (
                 f"contains {value} instead of its {key}, because `kubectl config view` hides secrets",
-                "Save the kubeconfig again on a machine where the context works: kubectl config view --raw --flatten",
+                f"Save the kubeconfig again on a machine where the context works: {_SAVE_KUBECONFIG}",
             )
 
 
@@ -185,6 +187,6 @@ def _check_readable(body: JsonView, key: str) -> Reasons:
         reason = (error.strerror or "it cannot be read").lower()
     yield (
         f"refers to the {key} {path}, which cannot be read: {reason}",
-        "Copy the file to that path, or use a kubeconfig that contains the certificates: "
-        "kubectl config view --raw --flatten (on a machine where the context works)",
+        "Copy the file to that path, or save a kubeconfig that contains the certificates on a machine where the "
+        f"context works: {_SAVE_KUBECONFIG}",
     )

@@ -1,7 +1,8 @@
 """Changes that a deployment would make now, with their reasons (`plan --diff`). The clusters are only read.
 
 For an installed release, the plan's values are compared with those in Helm's record. These may contain secrets. A value
-is therefore masked if its key looks secret or if the plan has a secret reference in its place.
+is therefore masked if its key looks secret or if the plan has a secret reference in its place. One that no preset has set is only
+shown if its form is known to be harmless.
 """
 
 from __future__ import annotations
@@ -43,11 +44,14 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.plan.running.release_records import unpacked
 from bevel_tui.plan.running.step_questions import UnpackedRecord
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, USER_STAYS, Effect, Fact, ShownEffects, make_effect
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.masking import harmless_values
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
+from bevel_tui.records.trees import map_leaves
 
 #: maximum number of values that are shown; others are only counted
 LIMIT = 20
@@ -80,13 +84,30 @@ async def release_differences(
     except (BevelError, ValueError):
         return ()
     wanted_values = (decision.form or decision.uncorrected or step).values
-    differences = value_differences(release_data.part("config").json, wanted_values, tools.secrets)
+    former_values = [former.values for former in select_releases(proposal.former_steps) if former.id == step.id]
+    installed_values = _mask_unplanned(
+        release_data.part("config").json, [tools.secrets.fill(wanted_values), former_values]
+    )
+    differences = value_differences(installed_values, wanted_values, tools.secrets)
     differing_values = [value for value in differences if STAMP_VARIABLE not in value.path]
     version = release_data.text("chart", "metadata", "version")
     wanted_version = decision.located.version if decision.located is not None else step.chart_version
     if version and version != wanted_version:
         differing_values.insert(0, Difference("(chart version)", version, wanted_version))
     return tuple(differing_values)
+
+
+def _mask_unplanned(installed: object, planned: object) -> object:
+    """Mask the strings that somebody else has given to Helm, unless they are harmless."""
+    planned_leaves: list[object] = []
+    map_leaves(planned, planned_leaves.append)
+
+    def mask(leaf: object) -> object:
+        return (
+            leaf if not isinstance(leaf, str) or leaf in planned_leaves or harmless_values.is_harmless(leaf) else MASK
+        )
+
+    return map_leaves(installed, mask)
 
 
 def value_differences(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property
@@ -186,9 +187,18 @@ def list_open_values(export_plan: ExportPlan) -> Iterator[tuple[ReleaseStep, str
                 kubectl = shell.kubectl(export_plan.context(gap.value.cluster or step.cluster))
                 yield step, gap.dotted, f"{kubectl} {_ask_for_fact(gap.value)}"
             elif isinstance(gap.value, ObjectValue):
-                ref, field_note = gap.value.ref, f" {gap.value.field} of" if gap.value.field else ""
-                get = f"{shell.kubectl(export_plan.context(step.cluster), ref.namespace)} get {ref.kind.lower()} {ref.name}"
-                yield step, gap.dotted, f"{get} -o yaml  #{field_note} {gap.value.key}, as {gap.value.form}"
+                kubectl = shell.kubectl(export_plan.context(step.cluster), gap.value.ref.namespace)
+                yield step, gap.dotted, f"{kubectl} {_ask_for_object_value(gap.value)}"
+
+
+def _ask_for_object_value(value: ObjectValue) -> str:
+    """Select the one field, because a Secret has private keys beside it."""
+    selection = f".data[{json.dumps(value.key)}]"
+    if value.ref.kind == "Secret":
+        selection += " | @base64d"
+    if value.field:
+        selection += f" | fromjson | .{value.field}"
+    return f"get {value.ref.kind.lower()} {value.ref.name} -o json | jq -r {shell.quoted(selection)}  # as {value.form}"
 
 
 def _ask_for_fact(fact: ClusterFact) -> str:

@@ -1,18 +1,19 @@
 """The result of the comparison as it may be shown and stored: short values without secrets, and their sentences.
 
-Passwords also sit in ConfigMaps, arguments and scripts, so every value passes the same masks.
+Passwords also sit in ConfigMaps, arguments and scripts, so a value is only kept if its form is known to be harmless.
 """
 
 from __future__ import annotations
 
 import json
-import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
+from typing import NamedTuple
 
 from bevel_tui.records.kubernetes.comparison import FieldChange
-from bevel_tui.records.masking.redaction import MASK, SECRET_NAME, mask_text
+from bevel_tui.records.masking.harmless_values import is_harmless, is_secret_field
+from bevel_tui.records.masking.redaction import MASK
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef
@@ -22,12 +23,8 @@ WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
 DELETED, CREATED = "(deleted)", "(created)"
 #: the ends of the names of fields
 ADDED, REMOVED = " (added)", " (removed)"
-#: maximum number of characters of a value
-_VALUE = 120
-#: names of fields, files and variables whose values are never kept
-_SECRET_FIELD = re.compile(
-    rf"{SECRET_NAME.pattern}|key(?![a-z])|keys(?:tore)?\b|pass|pwd?\b|credential|auth|header|binaryData", re.IGNORECASE
-)
+#: maximum number of lines or items that are shown of a value
+_SHOWN_PARTS = 4
 #: the fields by which an item is shown. It may have secrets under any other name
 _SHOWN_FIELDS = ("value", "port", "containerPort", "host", "name")
 
@@ -49,11 +46,11 @@ def list_undo_operations(changes: Sequence[FieldChange]) -> list[Object]:
 
 
 def describe_field(change: ChangedObject, field: str) -> str:
-    """``type: LoadBalancer -> ClusterIP``. Snapshots of earlier versions only have the field."""
+    """``type: LoadBalancer -> ClusterIP``, or only the field if its values are masked or unknown."""
     name = field.removeprefix("template.spec.").removeprefix("data.")
-    if field not in change.values:
+    old, new = change.values.get(field, ("", ""))
+    if {old, new} <= {"", MASK}:
         return name.strip("()") if field in (DELETED, CREATED) else name
-    old, new = change.values[field]
     name = name.removesuffix(ADDED).removesuffix(REMOVED)
     return f"{name}: {old or '(nothing)'} -> {new or '(nothing)'}"
 
@@ -82,41 +79,40 @@ def _name_field(change: FieldChange) -> str:
 
 
 def _describe_values(kind: str, change: FieldChange) -> tuple[str, str]:
-    """The old and the new value as texts. Of a file, only the first line that differs counts."""
-    if kind == "Secret" or _is_secret_field(change.path):
+    """The old and the new value as texts. Of a file or a list, only the lines or items that differ count."""
+    if kind == "Secret" or is_secret_field(change.path):
         return "" if change.old is None else MASK, "" if change.new is None else MASK
-    old_lines, new_lines = (mask_text(_to_text(value)).splitlines() for value in (change.old, change.new))
-    if old_lines == new_lines:  # they differ only in what is masked or not shown
+    old = list(_split_value(change.old, change.path))
+    new = list(_split_value(change.new, change.path))
+    if old == new:  # they differ in fields that are not shown
         return MASK, MASK
-    old = next((line for line in old_lines if line not in new_lines), "")
-    new = next((line for line in new_lines if line not in old_lines), "")
-    start = _choose_start(old, new)
-    return _shorten_value(old, start), _shorten_value(new, start)
+    return _join_parts(part for part in old if part not in new), _join_parts(part for part in new if part not in old)
 
 
-def _is_secret_field(path: Sequence[str]) -> bool:
-    """The name of a container says nothing about the values in it."""
-    names = [name for parent, name in pairwise(("", *path)) if not parent.endswith("ontainers")]
-    return bool(_SECRET_FIELD.search(" ".join(names)))
+class _Part(NamedTuple):
+    """A line, an argument or an item of a value."""
+
+    text: str
+    is_harmless: bool
 
 
-def _choose_start(old: str, new: str) -> int:
-    """The position from which two values are shown, so that long ones show their first difference."""
-    if max(len(old), len(new)) <= _VALUE:
-        return 0
-    equal_length = next((number for number, pair in enumerate(zip(old, new, strict=False)) if pair[0] != pair[1]), 0)
-    return max(0, equal_length - _VALUE // 2)
-
-
-def _to_text(value: object) -> str:
+def _split_value(value: object, path: tuple[str, ...]) -> Iterator[_Part]:
     if isinstance(value, dict):
-        shown = next((value[field] for field in _SHOWN_FIELDS if field in value), None)
-        is_secret = "value" in value and _SECRET_FIELD.search(str(value.get("name")))
-        return MASK if is_secret else ", ".join(value) if shown is None else _to_text(shown)
-    if isinstance(value, list):
-        return " ".join(map(_to_text, value))
-    return "" if value is None else str(value)
+        shown = next((field for field in _SHOWN_FIELDS if field in value), None)
+        if shown is None:
+            yield _Part(", ".join(value), is_harmless=True)
+        else:
+            label = (f"[{value.get('name')}]",) if shown == "value" else ()
+            yield from _split_value(value[shown], (*path, *label, shown))
+    elif isinstance(value, list):
+        for previous, item in pairwise(("", *value)):
+            # an option tells what the next argument is
+            is_option = isinstance(previous, str) and previous.startswith("-") and "=" not in previous
+            yield from _split_value(item, (*path, previous) if is_option else path)
+    elif value is not None:
+        yield from (_Part(line.strip(), is_harmless(line, path)) for line in str(value).splitlines())
 
 
-def _shorten_value(text: str, start: int) -> str:
-    return f"{'…' if start else ''}{text[start : start + _VALUE].strip()}{'…' if len(text) > start + _VALUE else ''}"
+def _join_parts(parts: Iterable[_Part]) -> str:
+    texts = list(dict.fromkeys(part.text if part.is_harmless else MASK for part in parts if part.text))
+    return " ".join(texts[:_SHOWN_PARTS]) + (" …" if len(texts) > _SHOWN_PARTS else "")

@@ -10,11 +10,11 @@ from __future__ import annotations
 import base64
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from bevel_tui.records.objects import JsonView, KubeObject, Object
+from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.text.quantities import number
 
 #: kinds that bevel-tui changes without Helm: it renews certificates, expands volumes and hands off files
@@ -120,6 +120,24 @@ def list_editors(live: Object) -> list[Object]:
     entries = _list_entries(live)
     helm = _find_helm_managers(entries)
     return [one.json for one in entries if one["manager"] not in helm and not one["manager"].startswith("kube-")]
+
+
+def replace_foreign_values(live: Object, change: Callable[[tuple[str, ...], object], object]) -> MutableObject:
+    """Return a copy in which `change` has replaced each value that neither Helm nor bevel-tui has set.
+
+    `change` gets the path, as in `FieldChange`, and the value. A list of strings is one value.
+    """
+
+    def visit(value: Any, place: _Place) -> Any:
+        if isinstance(value, dict):
+            return {key: visit(inner, place.enter_field(str(key))) for key, inner in value.items()}
+        if _has_items(value):
+            key = choose_item_key(value)
+            return [visit(item, place.enter_item(position, item, key)) for position, item in enumerate(value)]
+        is_own = any(claim.is_helm or claim.manager == "bevel-tui" for claim in place.claims)
+        return value if is_own else change(place.path, value)
+
+    return dict(visit(dict(live), _Place(tuple(_read_claims(live)))))
 
 
 def omit_deployed_fields(fields: Object, deployed: Object) -> Object:

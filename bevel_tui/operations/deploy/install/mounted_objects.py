@@ -74,10 +74,11 @@ async def _read_file(client: ClusterClient, copy: MountedObject, path: str) -> b
 
 
 def _unreadable_error(access: ConnectedCluster, copy: MountedObject, reason: str) -> BevelError:
+    key, path = next(iter(copy.paths.items()))
     return BevelError(
         Code.STEP_FAILED,
         f"{copy.ref.kind} {copy.ref.namespace}/{copy.ref.name} was deleted. Pod {copy.pod} still has its files, but they "
         f"cannot be read: {reason}",
-        remedy=f"Save the files before you restart the pod: {kubectl(access.context, copy.ref.namespace)} exec "
-        f"{copy.pod} -c {copy.container} -- cat {next(iter(copy.paths.values()))}",
+        remedy=f"Save each file before you restart the pod: (umask 077; {kubectl(access.context, copy.ref.namespace)} "
+        f"exec {copy.pod} -c {copy.container} -- cat {path} > {key})",
     )

@@ -189,7 +189,7 @@ def _read_running_values(observed: RunningCluster, step: ReleaseStep, record: Re
         raise BevelError(
             Code.STEP_FAILED,
             f"The values of release {step.namespace}/{step.release} cannot be read: {error}",
-            remedy=f"Check that helm get values {step.release} -n {step.namespace} shows the release's values.",
+            remedy=f"Check that Helm can read the release: helm history {step.release} -n {step.namespace}",
         ) from None
 
 

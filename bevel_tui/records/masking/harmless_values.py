@@ -1,0 +1,68 @@
+"""Which values may be shown although somebody else has set them.
+
+A secret can have any name and any form, so no list of secrets is complete. This is the opposite list: forms that are known to
+be harmless, and fields in which Kubernetes only keeps names. All other values are masked.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from itertools import pairwise
+
+from bevel_tui.records.masking.redaction import SECRET_NAME
+
+#: names of fields, files, variables and options whose values are masked in any form, because a password can be a number
+_SECRET_FIELD = re.compile(
+    rf"{SECRET_NAME.pattern}|key(?![a-z])|keys(?:tore)?\b|pass|pwd?\b|(?<![a-z])pin\b|credential|auth|header|binaryData",
+    re.IGNORECASE,
+)
+_HOST = r"[a-z][a-z0-9-]*(?:\.[a-z0-9-]+)*"
+_FORMS = {
+    "switch": r"(?i:true|false|yes|no|on|off|enabled|disabled|none|null)",
+    "number or quantity": r"[+-]?\d{1,15}(?:\.\d{1,9})?(?:[numkMGTPE]|[KMGTPE]i|[kKMGT]?B|[kg]|%)?",
+    "duration": r"(?:\d{1,9}(?:\.\d{1,3})?(?:ns|us|ms|s|m|h|d)){1,3}",
+    "time": r"\d{4}-\d\d-\d\dT[\d:.]{8,18}(?:Z|[+-]\d\d:\d\d)",
+    "log level": r"(?i:trace|debug|info|warn(?:ing)?|error|fatal|panic|all)",
+    "version": r"v?\d{1,4}(?:\.\d{1,4}){1,2}(?:-(?i:alpha|beta|rc)[.\d]{0,4})?",
+    "address or range": r"\d{1,3}(?:\.\d{1,3}){3}(?:/\d{1,2}|:\d{1,5})?",
+    "host and port": rf"{_HOST}:\d{{1,5}}",
+    "image": rf"{_HOST}(?::\d{{1,5}})?(?:/[a-z0-9._-]+)+(?::(?:latest|v?\d+(?:\.\d+)+[a-z0-9.-]*)|@sha256:[0-9a-f]{{64}})",
+    "package ID": r"[A-Za-z0-9][\w.+-]*:[0-9a-f]{64}",
+}
+_HARMLESS = "|".join(f"(?:{form})" for form in _FORMS.values())
+_VALUE = re.compile(_HARMLESS)
+#: a line of a configuration file, or an option
+_SETTING = re.compile(
+    rf"""["']?(?P<name>-{{0,2}}[A-Za-z][\w.-]*)["']?(?: ?= ?|: )["']?(?:{_HARMLESS})["']?,?|(?P<flag>--[a-z]+(?:-[a-z0-9]+)*)"""
+)
+#: fields whose values are names of objects, hosts or images, or one of a few words
+_NAME_FIELD = re.compile(r"image|type|host(?:name)?|protocol|service|name|port|\w+(?:Name|Policy|Port)")
+_NAME_MAPS = frozenset({"labels", "matchLabels", "nodeSelector", "selector"})
+_NAME = re.compile(r"[\w./-]+(?::[\w./:-]+)?(?:@sha256:[0-9a-f]{64})?")
+#: fields below which people can store any text under any key
+_FREE_FIELDS = frozenset({"annotations", "args", "command", "data", "value"})
+
+
+def is_harmless(text: str, path: Sequence[str] = ()) -> bool:
+    """Whether a value, or one line of it, may be shown. `path` has the keys of its field in a Kubernetes object."""
+    text = text.strip()
+    if is_secret_field(path):
+        return False
+    if not text or _VALUE.fullmatch(text):
+        return True
+    if setting := _SETTING.fullmatch(text):
+        return not is_secret_field([setting["name"] or setting["flag"]])
+    is_name_field = bool(path) and (_NAME_FIELD.fullmatch(path[-1]) or not _NAME_MAPS.isdisjoint(path))
+    return bool(is_name_field and not is_free_text(path) and _NAME.fullmatch(text))
+
+
+def is_free_text(path: Sequence[str]) -> bool:
+    """Whether a field holds a variable, an argument, an annotation or a file."""
+    return not _FREE_FIELDS.isdisjoint(path)
+
+
+def is_secret_field(path: Sequence[str]) -> bool:
+    """Whether a name in the path suggests a secret. The name of a container says nothing about the values in it."""
+    names = [name for parent, name in pairwise(("", *path)) if not parent.endswith("ontainers")]
+    return bool(_SECRET_FIELD.search(" ".join(names)))
