@@ -202,8 +202,12 @@ class Remedies:
             case "other-ca" | "wrong-name" | "expired" | "trust" | "tls":
                 if endpoint.trust is None:
                     return f"{self._kubectl} -n {namespace} get secrets"
-                ref = endpoint.trust[0]
-                return f"{self._kubectl} -n {ref.namespace or namespace} get {ref.kind.lower()} {ref.name} -o yaml"
+                ref, key = endpoint.trust
+                # only the certificate, because a Secret has its private key beside it
+                field = f'index .data "{key}"'
+                template = f"base64decode ({field})" if ref.kind == "Secret" else field
+                get = f"{self._kubectl} -n {ref.namespace or namespace} get {ref.kind.lower()} {ref.name}"
+                return f"{get} -o go-template='{{{{{template}}}}}'"
             case "answer" | "no-peers" | "old-protocol":
                 return f"{self._kubectl} -n {namespace} logs service/{name} --all-containers --tail=50"
             case "halted" | "unlisted":

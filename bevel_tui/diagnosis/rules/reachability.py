@@ -394,7 +394,8 @@ def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerFigures]) -> 
         clause = f"has a different genesis block from {usual[0].node}"
         namespace = namespaces.get((node.cluster, node.node))
         evidence = [f"{one.node}: {one.genesis}, latest block {one.height}" for one in (node, usual[0])]
-        command = kubectl(namespace, "get configmaps -o yaml") if namespace else None
+        # only names and ages, because a genesis may contain the keys of funded accounts
+        command = kubectl(namespace, "get configmaps") if namespace else None
         yield _report_node("LEDGER-GENESIS", node, clause, TWO_LEDGERS, evidence, command)
 
 

@@ -157,7 +157,7 @@ class RouteChecker:
             return None
         pem = self.edge.certificates[secret_key]
         secret = "/".join(secret_key)
-        run = f"{self._kubectl} -n {secret_key[0]} get secret {secret_key[1]} -o yaml"
+        run = f"{self._kubectl} -n {secret_key[0]} describe secret {secret_key[1]}"
         if pem is None:
             summary = f"{describe_host(host)} refers to Secret {secret}, which contains no certificate (tls.crt)"
             return _failed_verdict("route-no-secret", summary, run)

@@ -16,6 +16,7 @@ from textual.widgets import ContentSwitcher
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
+from bevel_tui.records.masking.object_masking import mask_foreign_values
 from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.base_screen import ACT, SourceScreen
@@ -225,6 +226,7 @@ class ObjectScreen(SourceScreen):
 
 
 def object_yaml(obj: MutableObject) -> str:
-    """The object as YAML, without `managedFields`. Control characters are escaped."""
+    """The object as YAML, without `managedFields`. Values that others have set are masked, and control characters escaped."""
+    obj = mask_foreign_values(obj)
     get_mutable(obj, "metadata").pop("managedFields", None)
     return yaml.dump(obj, Dumper=getattr(yaml, "CSafeDumper", yaml.SafeDumper), sort_keys=False, width=110)

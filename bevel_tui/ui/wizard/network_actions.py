@@ -42,7 +42,7 @@ from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import screen_of
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from bevel_tui.views.confirmation_text import targets
-from bevel_tui.views.effects import list_effect_lines, list_needed_names
+from bevel_tui.views.effects import format_effect, list_effect_lines, list_needed_names
 from bevel_tui.views.network_state import RESUME, NetworkState
 from bevel_tui.views.renewal import describe_renewal, list_next_steps
 from bevel_tui.views.state_labels import clean, few, plural, strip_styles
@@ -318,7 +318,7 @@ class NetworkActions:
         """Organizations of other operators remain, so the question says what they lose."""
         with show_waiting(self._app, "Asking the clusters what the other organizations lose..."):
             preview = await preview_removal(self._network, options)
-        losses = [f"! {clean(str(effect))}" for effect in preview.effects]
+        losses = [clean(format_effect(effect)) for effect in preview.effects]
         self._ask_for_name(replace(options, shown=preview.shown, allow_destructive=list_needed_names(preview)), losses)
 
     def _ask_for_name(self, options: RunOptions, losses: Sequence[str] = ()) -> None:
