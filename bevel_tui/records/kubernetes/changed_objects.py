@@ -47,12 +47,27 @@ def list_undo_operations(changes: Sequence[FieldChange]) -> list[Object]:
 
 def describe_field(change: ChangedObject, field: str) -> str:
     """``type: LoadBalancer -> ClusterIP``, or only the field if its values are masked or unknown."""
-    name = field.removeprefix("template.spec.").removeprefix("data.")
+    name = _shorten_field(field)
     old, new = change.values.get(field, ("", ""))
     if {old, new} <= {"", MASK}:
         return name.strip("()") if field in (DELETED, CREATED) else name
     name = name.removesuffix(ADDED).removesuffix(REMOVED)
     return f"{name}: {old or '(nothing)'} -> {new or '(nothing)'}"
+
+
+def describe_edit(change: ChangedObject, field: str) -> str:
+    """``replicas was set to 0``. Where a change is undone, an arrow would read as what is about to happen."""
+    name = _shorten_field(field).removesuffix(ADDED).removesuffix(REMOVED)
+    value = change.values.get(field, ("", ""))[1]
+    if field.endswith(REMOVED):
+        return f"{name} was removed"
+    if value not in ("", MASK):
+        return f"{name} was set to {value}"
+    return f"{name} was added" if field.endswith(ADDED) else f"{name} was changed"
+
+
+def _shorten_field(field: str) -> str:
+    return field.removeprefix("template.spec.").removeprefix("data.")
 
 
 def describe_fields(change: ChangedObject) -> str:

@@ -23,6 +23,7 @@ from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
 from bevel_tui.records.kubernetes.changed_objects import (
     CREATED,
     DELETED,
+    describe_edit,
     describe_field,
     is_in_pod_template,
     name_object,
@@ -174,7 +175,7 @@ def describe_lost(cluster: str, change: ChangedObject, *, is_certain: bool = Tru
     sentence = f"a manual change of {name_object(change)} in {cluster} {'is' if is_certain else 'may be'} lost"
     return [
         replace(
-            make_effect("value-overwritten", place, f"{sentence} ({describe_field(change, field)})", "warning"),
+            make_effect("value-overwritten", place, f"{sentence}: {describe_edit(change, field)}", "warning"),
             objects=(place,),
         )
         for field in change.fields
