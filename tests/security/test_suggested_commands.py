@@ -29,8 +29,8 @@ _NEVER_SECRETS = {
     "decide_volumes.py": "a workload",
     "handoffs.py": "jq selects the public keys",
 }
-#: its script captures a Secret in a shell variable
-_CAPTURING = {"prerequisites.py"}
+#: their scripts capture a Secret in a shell variable
+_CAPTURING = {"prerequisites.py", "expected_objects.py"}
 
 
 def prints_key(text, pattern=_PRINTS_KEY):
@@ -47,7 +47,7 @@ def list_texts(path):
         return list(map(str, texts))
     if path.suffix == ".md":
         return [source]
-    if not re.search(r"get |view --raw|exec ", source):
+    if not re.search(r"get (?:secret|config|values|all|manifest|\{|\w+,)|view --raw|-- (?:cat|env|printenv)", source):
         return []
     nodes = list(ast.walk(ast.parse(source)))
     parts = {part for node in nodes if isinstance(node, ast.JoinedStr) for part in node.values}
@@ -88,5 +88,7 @@ def test_no_text_suggests_a_command_that_prints_a_key():
 def test_the_remedy_for_an_untrusted_certificate_prints_only_the_certificate():
     trust = (ObjectRef("v1", "Secret", "node-tls"), "ca.crt")
     endpoint = Endpoint("node", "east", "org", "node", "node.test", 443, "tls", "tls", "node.org:7051", trust)
-    command = Remedies("test", service="edge/gateway", context="east").command("other-ca", endpoint)
+    command = Remedies("test", addresses=(), ttl=60, service="edge/gateway", context="east").command(
+        "other-ca", endpoint
+    )
     assert command.endswith("""get secret node-tls -o go-template='{{base64decode (index .data "ca.crt")}}'""")

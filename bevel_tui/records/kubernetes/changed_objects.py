@@ -57,7 +57,7 @@ def describe_field(change: ChangedObject, field: str) -> str:
 
 def describe_edit(change: ChangedObject, field: str) -> str:
     """``replicas was set to 0``. Where a change is undone, an arrow would read as what is about to happen."""
-    name = _shorten_field(field).removesuffix(ADDED).removesuffix(REMOVED)
+    name = _shorten_field(field).removesuffix(ADDED).removesuffix(REMOVED).removesuffix(".value")
     value = change.values.get(field, ("", ""))[1]
     if field.endswith(REMOVED):
         return f"{name} was removed"

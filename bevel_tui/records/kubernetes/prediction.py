@@ -36,7 +36,8 @@ def _merge(installed: Any, wanted: Any, live: Any) -> Any:
 
 def _merge_maps(installed: Object, wanted: Object, live: Object) -> Object:
     merged = {key: _merge(installed.get(key), wanted.get(key), live.get(key)) for key in {**live, **wanted}}
-    return {key: value for key, value in merged.items() if value is not None}
+    # a pod template can have `creationTimestamp: null`, which must not look like a difference
+    return {key: value for key, value in merged.items() if value is not None or (key in live and live[key] is None)}
 
 
 def _find_item_key(*lists: object) -> str | None:

@@ -35,7 +35,8 @@ async def test_each_run_announces_what_it_does_to_objects(tmp_path):
         async def run(command, wanted, **fields):
             events = [event async for event in command(wanted, make_options(**fields))]
             assert events[-1].exit_code == 0, events[-1]
-            return {each.code: each.objects for each in events if isinstance(each, Notice) and each.is_effect}
+            effects = [each for each in events if isinstance(each, Notice) and each.is_effect]
+            return {(each.code, name) for each in effects for name in each.objects}
 
         async def preview(wanted):
             return {each.code for each in (await api.preview(wanted, make_options())).effects}
@@ -51,8 +52,8 @@ async def test_each_run_announces_what_it_does_to_objects(tmp_path):
         client.manager = "kubectl-annotate"
         await client.patch(GATEWAY, {"metadata": {"annotations": {"firewall.example.test/rules": "office"}}})
         shown = (await preview_removal(private, make_options())).shown
-        assert await run(api.destroy, private, shown=shown) == {"value-overwritten": (GATEWAY_PLACE,)}
+        assert await run(api.destroy, private, shown=shown) == {("value-overwritten", GATEWAY_PLACE)}
 
         assert await preview(private) == {"nodes-resume"}
         assert await preview(make_network({})) == {"nodes-resume", "access-widens", "gateways-open"}
-        assert "east//Namespace/one-bes" in (await run(api.destroy, private, purge_data=True))["data-deleted"]
+        assert ("data-deleted", "east//Namespace/one-bes") in await run(api.destroy, private, purge_data=True)
