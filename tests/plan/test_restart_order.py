@@ -12,7 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.node_effects import NodeChange, list_node_effects
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.effects.object_change import ObjectChange
-from bevel_tui.plan.decide.steps.step_effects import list_step_effects
+from bevel_tui.plan.decide.effects.step_effects import list_step_effects
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from tests.laws.world import World
 

@@ -11,10 +11,10 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.step_readers import list_step_readers
 from bevel_tui.plan.decide.consent import require_consent
+from bevel_tui.plan.decide.effects.step_effects import judge_step_effects
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.plan.decide.steps.step_actions import add_decisions
-from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
 from bevel_tui.plan.running.stored_records import NETWORK_KEY
 from bevel_tui.records.errors import BevelError, Code
 

@@ -32,8 +32,8 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.running import founding_record, volumes
 from bevel_tui.plan.decide.decision import NOTHING, may_change
+from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.step_effects import list_changed_releases
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice

@@ -54,7 +54,7 @@ def decide(network: Network, running: Running, command: Command) -> Proposal:
         return proposal
     proposal = _judge_clusters(proposal)
     if goal.runs_preset:
-        from bevel_tui.plan.decide.steps.decide_steps import decide_steps  # `status` needs none of these rules
+        from bevel_tui.plan.decide.decide_steps import decide_steps  # `status` needs none of these rules
 
         return decide_steps(_decide_deployment(proposal))
     if goal.changes_releases and not proposal.refusals:

@@ -8,11 +8,10 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from itertools import pairwise
 from typing import NamedTuple
 
 from bevel_tui.records.kubernetes.comparison import FieldChange
-from bevel_tui.records.masking.harmless_values import is_harmless, is_secret_field
+from bevel_tui.records.masking.harmless_values import is_harmless, is_secret_field, locate_items
 from bevel_tui.records.masking.redaction import MASK
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ChangedObject
@@ -120,10 +119,8 @@ def _split_value(value: object, path: tuple[str, ...]) -> Iterator[_Part]:
             label = (f"[{value.get('name')}]",) if shown == "value" else ()
             yield from _split_value(value[shown], (*path, *label, shown))
     elif isinstance(value, list):
-        for previous, item in pairwise(("", *value)):
-            # an option tells what the next argument is
-            is_option = isinstance(previous, str) and previous.startswith("-") and "=" not in previous
-            yield from _split_value(item, (*path, previous) if is_option else path)
+        for item_path, item in locate_items(path, value):
+            yield from _split_value(item, item_path)
     elif value is not None:
         yield from (_Part(line.strip(), is_harmless(line, path)) for line in str(value).splitlines())
 

@@ -42,7 +42,7 @@ def _merge_maps(installed: Object, wanted: Object, live: Object) -> Object:
 
 def _find_item_key(*lists: object) -> str | None:
     """The field by which these lists are merged. None for values that Helm replaces as a whole."""
-    items = [item for each in lists for item in (each if isinstance(each, list) else [None])]
+    items: list[Any] = [item for each in lists for item in (each if isinstance(each, list) else [None])]
     return choose_item_key(items) if all(isinstance(item, dict) for item in items) else None
 
 

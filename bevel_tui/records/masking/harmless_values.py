@@ -7,7 +7,7 @@ be harmless, and fields in which Kubernetes only keeps names. All other values a
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from bevel_tui.records.masking.redaction import SECRET_NAME
@@ -66,3 +66,10 @@ def is_secret_field(path: Sequence[str]) -> bool:
     """Whether a name in the path suggests a secret. The name of a container says nothing about the values in it."""
     names = [name for parent, name in pairwise(("", *path)) if not parent.endswith("ontainers")]
     return bool(_SECRET_FIELD.search(" ".join(names)))
+
+
+def locate_items(path: tuple[str, ...], items: Sequence[object]) -> Iterator[tuple[tuple[str, ...], object]]:
+    """Yield each item of a list with its path. That of an argument ends with the option before it, which names it."""
+    for previous, item in pairwise(("", *items)):
+        is_option = isinstance(previous, str) and previous.startswith("-") and "=" not in previous
+        yield (*path, str(previous)) if is_option else path, item

@@ -11,10 +11,7 @@ import contextlib
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from itertools import pairwise
 
-from bevel_tui.records.kubernetes.comparison import replace_foreign_values
-from bevel_tui.records.masking.harmless_values import is_free_text, is_harmless
 from bevel_tui.records.masking.redaction import MASK
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
 
@@ -49,27 +46,6 @@ def mask_object(obj: Object) -> MutableObject:
     get_mutable(masked, "metadata").pop("managedFields", None)
     get_mutable(masked, "metadata", "annotations").pop(_LAST_APPLIED, None)
     return masked
-
-
-def mask_foreign_values(live: Object) -> MutableObject:
-    """A copy of a live object in which the variables, arguments and annotations of others are masked unless they are harmless.
-
-    So is what others have written into a release's ConfigMap. A pod doesn't tell who set its values, so all of them count.
-    """
-    is_in_release = "meta.helm.sh/release-name" in KubeObject(live).annotations
-
-    def mask(path: tuple[str, ...], value: object) -> object:
-        is_kept_file = path[0] == "data" and (not is_in_release or live.get("kind") == "Secret")
-        if not is_free_text(path) or is_kept_file or not isinstance(value, str | list):
-            return value
-        if isinstance(value, list):
-            return [
-                mask((*path, previous) if _is_secret_option(previous) else path, item)
-                for previous, item in pairwise(("", *value))
-            ]
-        return "\n".join(dict.fromkeys(line if is_harmless(line, path) else MASK for line in value.split("\n")))
-
-    return replace_foreign_values(live, mask)
 
 
 def _is_secret_name(name: object) -> bool:

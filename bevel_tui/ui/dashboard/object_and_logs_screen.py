@@ -16,7 +16,7 @@ from textual.widgets import ContentSwitcher
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.masking.object_masking import mask_foreign_values
+from bevel_tui.records.kubernetes.foreign_values import mask_foreign_values
 from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.base_screen import ACT, SourceScreen

@@ -6,8 +6,8 @@ import pytest
 
 from bevel_tui.records.kubernetes.changed_objects import describe_fields, record_changes
 from bevel_tui.records.kubernetes.comparison import FieldChange
+from bevel_tui.records.kubernetes.foreign_values import mask_foreign_values
 from bevel_tui.records.masking.harmless_values import is_harmless
-from bevel_tui.records.masking.object_masking import mask_foreign_values
 from bevel_tui.records.masking.redaction import MASK
 from bevel_tui.records.snapshot import ChangedObject
 

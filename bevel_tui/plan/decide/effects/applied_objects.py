@@ -5,7 +5,7 @@ Only installed releases that change are rendered, so a deployment without change
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from operator import call
@@ -47,7 +47,7 @@ _NEW_STAMP = "new"
 def list_applied_changes(proposal: Proposal) -> list[ObjectChange]:
     """Return what the decided steps do to objects. Raises NoAnswer."""
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
-    rules = []
+    rules: list[Callable[[], Iterable[ObjectChange]]] = []
     new_releases = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
         if may_change(decision) and decision.records and step.id not in rebuilt_ids:
@@ -227,7 +227,9 @@ def _list_secret_changes(proposal: Proposal, step: Step, ref: ObjectRef) -> Iter
         reader = step.applied_by
     elif isinstance(step, PasswordsStep) and live is None:
         reader = step.applied_by
-    for release in select_releases(proposal.plan.steps) if reader is not None else ():
+    if reader is None:
+        return
+    for release in select_releases(proposal.plan.steps):
         for workload in list_rendered(release, "StatefulSet"):
             if (release.cluster, workload.namespace, f"{workload.name}-0") == (cluster, reader.namespace, reader.name):
                 yield _delete_pods(running, release, workload)

@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from bevel_tui.plan.decide.auto_domains import judge_missing_addresses
+from bevel_tui.plan.decide.effects.step_effects import judge_step_effects
 from bevel_tui.plan.decide.node_ports import judge_node_ports
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import judge_obstacles
@@ -17,7 +18,6 @@ from bevel_tui.plan.decide.steps.permissions import judge_permissions
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
 from bevel_tui.plan.decide.steps.step_actions import add_decisions
-from bevel_tui.plan.decide.steps.step_effects import judge_step_effects
 from bevel_tui.plan.running.running import NotObserved
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit

@@ -1,0 +1,27 @@
+"""Mask what others have written into a live object, before the whole object is shown."""
+
+from __future__ import annotations
+
+from bevel_tui.records.kubernetes.comparison import replace_foreign_values
+from bevel_tui.records.masking.harmless_values import is_free_text, is_harmless, locate_items
+from bevel_tui.records.masking.redaction import MASK
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
+
+
+def mask_foreign_values(live: Object) -> MutableObject:
+    """Return a copy in which the variables, arguments and annotations of others are masked unless they are harmless.
+
+    So is what others have written into a release's ConfigMap. A pod doesn't record who set its values, so all of them count.
+    """
+    masks_data = "meta.helm.sh/release-name" in KubeObject(live).annotations and live.get("kind") != "Secret"
+
+    def mask(path: tuple[str, ...], value: object) -> object:
+        if not is_free_text(path) or (path[0] == "data" and not masks_data):
+            return value
+        if isinstance(value, list):
+            return [mask(item_path, item) for item_path, item in locate_items(path, value)]
+        if not isinstance(value, str):
+            return value
+        return "\n".join(dict.fromkeys(line if is_harmless(line, path) else MASK for line in value.split("\n")))
+
+    return replace_foreign_values(live, mask)
