@@ -49,7 +49,7 @@ BY_CODE: Mapping[str, CatalogueEntry] = _Catalogue()
 #: codes that explain a problem only if nothing else does
 LAST_RESORT = frozenset({"POD-LOG", "ING-IGNORED", "SVC-LBSYNC", "SVC-NONODE", "SVC-NOTRAFFIC"})
 #: codes that are only reported as the cause of another problem
-ONLY_AS_CAUSE = LAST_RESORT | {"CHANGED", "NET-EGRESS"}
+ONLY_AS_CAUSE = LAST_RESORT | {"CHANGED", "NET-EGRESS", "NODE-CPU", "POD-LIMIT"}
 
 
 #: ranks within a group. A node without a certificate is not ready. In the ledger's group, another genesis prevents connections to

@@ -8,6 +8,7 @@ from __future__ import annotations
 from bevel_tui.diagnosis.causes.circumstances import add_circumstances
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
 from bevel_tui.diagnosis.causes.past_complaints import find_past_lines
+from bevel_tui.diagnosis.causes.path_explanations import explain_paths
 from bevel_tui.diagnosis.causes.root_causes import link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import add_server_errors
 from bevel_tui.diagnosis.causes.shared_causes import find_shared_causes
@@ -16,12 +17,13 @@ from bevel_tui.diagnosis.finding import Pending, mask_finding
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.relations.rollouts import calm_findings, is_passing
-from bevel_tui.diagnosis.rules.all_rules import ACROSS, collect_findings
+from bevel_tui.diagnosis.rules.all_rules import ACROSS, apply_rules, collect_findings
 from bevel_tui.diagnosis.rules.api_access import is_answering
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.fallback_rules import report_unnamed_problems
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
 from bevel_tui.diagnosis.rules.running_logs import report_complaints
+from bevel_tui.diagnosis.rules.shortages import report_shortages
 from bevel_tui.records.findings import Diagnosis, Finding, insert_context
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.text.shell import quoted, use_kubeconfig
@@ -30,8 +32,8 @@ _NETWORK_COMMAND = LazyRegex(r"(^|&& )bevel-tui (?!restore )")
 
 
 def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
-    """Diagnose a snapshot. The most severe root causes are first, each followed by its consequences. Commands name
-    `kubeconfig` if it is not the default one."""
+    """Diagnose a snapshot. The causes of a broken path are first, then the most severe ones, each followed by its consequences.
+    Commands name `kubeconfig` if it is not the default one."""
     return Diagnosis(findings=tuple(map(mask_finding, add_evidence(snapshot, find_problems(snapshot, kubeconfig)))))
 
 
@@ -45,10 +47,27 @@ def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Fi
     for cluster in snapshot.clusters:
         pending, past_lines = find_pending_objects(snapshot, cluster), find_past_lines(snapshot, cluster)
         findings += _diagnose_cluster(cluster, pending, past_lines)
-    findings += (_insert_cluster_context(snapshot, finding) for rule in ACROSS for finding in rule(snapshot))
+    findings += (
+        _insert_cluster_context(snapshot, finding) for rule in (*ACROSS, report_shortages) for finding in rule(snapshot)
+    )
     findings = [f.model_copy(update={"severity": "info"}) if is_passing(snapshot, f) else f for f in findings]
-    diagnosis = link_causes(snapshot, (_insert_kubeconfig(snapshot, f, kubeconfig) for f in calm_findings(findings)))
-    return _add_shared_causes(snapshot, diagnosis, kubeconfig)
+    findings = list(calm_findings(findings))
+    explained = explain_paths(snapshot, _add_shared_causes(snapshot, link_causes(snapshot, findings)), findings)
+    return tuple(_insert_kubeconfig(snapshot, finding, kubeconfig) for finding in explained)
+
+
+def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
+    """The masked findings about the objects that a deployment watches, with the causes and in the order of `diagnose`.
+
+    Unlike `diagnose`, this keeps the normal waits and changes no severity.
+    """
+    findings = apply_rules(cluster, pending)
+    if len(findings) < 2 or all(finding.severity == "info" for finding in findings):
+        return findings
+    unordered = {finding.id: finding for finding in findings}
+    linked = link_causes(Snapshot(cluster.now, (cluster,)), findings).findings
+    ordered = [unordered.pop(one.id).model_copy(update={"caused_by": one.caused_by}) for one in linked]
+    return (*ordered, *unordered.values())
 
 
 @cache_in_snapshot
@@ -66,12 +85,12 @@ def _diagnose_cluster(
     return [insert_context(finding, cluster.context or cluster.cluster) for finding in refined]
 
 
-def _add_shared_causes(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | None) -> tuple[Finding, ...]:
+def _add_shared_causes(snapshot: Snapshot, diagnosis: Diagnosis) -> tuple[Finding, ...]:
     findings_by_id = {finding.id: finding for finding in diagnosis.findings}
     for shared_cause, members in find_shared_causes(snapshot, diagnosis.roots):
         finding = shared_cause
         if finding.kind == "Service":  # a gateway; the others have the remedy and the command of a member
-            finding = _insert_kubeconfig(snapshot, _insert_cluster_context(snapshot, finding), kubeconfig)
+            finding = _insert_cluster_context(snapshot, finding)
         findings_by_id[finding.id] = finding.model_copy(update={"effect": find_effect(finding.command)})
         for member in members:
             findings_by_id[member.id] = findings_by_id[member.id].model_copy(update={"caused_by": finding.id})

@@ -125,6 +125,15 @@ def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Findin
     return finding.model_copy(update={"cause": f"{end_sentence(finding.cause)} {sentence}"}).with_facts(facts)
 
 
+def name_node(finding: Finding, node: str) -> Finding:
+    """Return a finding about a pod with the name of its ledger node in front, unless it has that already."""
+    facts = finding.facts
+    if facts.names_node:
+        return finding
+    facts = replace(facts, problem=facts.problem and f"{node}: {facts.problem}", names_node=True)
+    return finding.model_copy(update={"cause": f"{node}: {finding.cause}"}).with_facts(facts)
+
+
 def mask_finding(finding: Finding) -> Finding:
     """Return a finding as it may leave the program, with the secrets in its quotations masked."""
     facts = finding.facts

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods, find_pods_behind
 from bevel_tui.diagnosis.diagnose import find_problems
 from bevel_tui.diagnosis.finding import mask_finding
+from bevel_tui.diagnosis.health.broken_path import PathPod, list_all_path_pods
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.reachability import find_lagging_nodes
@@ -22,11 +23,12 @@ from bevel_tui.records.snapshot import Snapshot
 
 class Suspects(NamedTuple):
     """The problems of one cluster: its findings, the namespaces that they concern, and the running pods behind addresses and
-    ledgers with a problem, or that serve a failing client."""
+    ledgers with a problem, or that serve a failing client. `path_pods` are those on a ledger's broken path."""
 
     findings: tuple[Finding, ...] = ()
     namespaces: frozenset[str] = frozenset()
     pods: tuple[Pod, ...] = ()
+    path_pods: tuple[PathPod, ...] = ()
 
 
 def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
@@ -37,11 +39,14 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     pods.update(pair for finding in find_lagging_nodes(snapshot) for pair in find_pods_behind(needs, finding))
     findings_by_cluster = group_pairs((finding.cluster, finding) for finding in findings)
     pods_by_cluster = group_pairs((item.cluster, pod) for item, pod in pods.items())
+    path_pods = group_pairs((one.cluster.cluster, one) for one in list_all_path_pods(snapshot))
     suspects = {}
-    for cluster in {*findings_by_cluster, *pods_by_cluster}:
+    for cluster in {*findings_by_cluster, *pods_by_cluster, *path_pods}:
         own = findings_by_cluster.get(cluster, [])
         namespaces = frozenset(_list_namespaces(snapshot, cluster, own))
-        suspects[cluster] = Suspects(tuple(own), namespaces, tuple(pods_by_cluster.get(cluster, ())))
+        suspects[cluster] = Suspects(
+            tuple(own), namespaces, tuple(pods_by_cluster.get(cluster, ())), tuple(path_pods.get(cluster, ()))
+        )
     return suspects
 
 

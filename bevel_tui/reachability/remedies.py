@@ -169,9 +169,8 @@ class Remedies:
                 )
             case "halted":
                 return (
-                    "More than two thirds of the validators must be running and able to reach each other. "
-                    f"Review the check results for the validators, and verify that their pods are ready: {run}. "
-                    "If they are, delete the pods of all validators together: their timeouts grow during an outage."
+                    "If other nodes are getting new blocks, check this node's connections to them. Otherwise, check "
+                    f"that the validators are ready and can reach each other: {run}."
                 )
             case "unlisted":
                 return f"Check whether these nodes are running, and whether their logs show that they can reach the network map: {run}."

@@ -13,6 +13,8 @@ from bevel_tui.records.text.shell import in_context
 Severity = Literal["error", "warning", "info"]
 #: effects of a command on a cluster, the least severe first
 Effect = Literal["reads", "restarts", "changes", "destroys"]
+#: what a known log line says about the present, if the diagnosis can compare that with other evidence
+LogClaim = Literal["no-leader", "no-space", "unresolved-name", "wrong-certificate", "other-genesis"]
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -31,6 +33,10 @@ class Facts:
     details: tuple[str, ...] = ()
     #: the finding is about the log of a pod that is ready
     is_from_ready_pod: bool = False
+    #: what that log line claims
+    claim: LogClaim | None = None
+    #: the first sentence names the ledger node
+    names_node: bool = False
     #: the state that the finding describes also occurs without a problem
     is_guess: bool = False
     #: a workload runs another image than its release says
@@ -106,8 +112,8 @@ class Finding(BaseModel):
 
 
 class Diagnosis(BaseModel):
-    """All findings of a snapshot: each root cause, followed by its consequences. The most severe root cause comes
-    first."""
+    """All findings of a snapshot: each root cause, followed by its consequences. The causes of a ledger's broken path
+    come first, and then the most severe ones."""
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 

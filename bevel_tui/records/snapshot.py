@@ -14,6 +14,7 @@ from typing import Any, Literal, overload
 from pydantic import ConfigDict, with_config
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.measurements import Measurements
 from bevel_tui.records.objects import (
     KubeEvent,
     KubeObject,
@@ -146,6 +147,7 @@ class ClusterSnapshot:
 
     - `objects`: by kind.
     - `logs`: from ``namespace/pod/container`` to the last lines; after a restart, those of the last failed run.
+      A failed container without an entry has a log that could not be read.
     - `now`: seconds since the epoch on the cluster's clock, so that rules about age can be tested.
     - `unreadable`: kinds that could not be read, or not in every namespace, with the reason. A kind that is in
       neither mapping was not requested.
@@ -171,6 +173,8 @@ class ClusterSnapshot:
     changed: tuple[ChangedObject, ...] = ()
     #: path of the kubeconfig with `context`, if only this cluster uses it; empty: the one of all clusters
     kubeconfig: str = ""
+    #: empty unless a ledger has a broken path in this cluster
+    measurements: Measurements = field(default_factory=Measurements)
     #: a cache for values computed from this snapshot: indexes, findings
     memo: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
@@ -318,6 +322,7 @@ class LedgerFigures:
     - `is_leader`, `active_voters`, `voters`: whether such a voter leads, and how many of all voters it counts as active.
     - `block_age`: seconds from the newest block until `asked`, on a chain that makes blocks all the time.
     - `waiting`: transactions in the node's pool that are ready for a block. `committed`: all that it has seen in blocks.
+    - `gapped`: transactions in its pool that wait for an earlier nonce of their sender.
     - `waited`: seconds for which transactions have waited while none was committed, as observed.
     - `hashes`: of recent blocks, by their number. `longest_interval`: the most seconds between two of the newest ones.
     - `is_unlisted`: the newest block does not list the node's key among its validators. Only asked while blocks are late.
@@ -346,6 +351,7 @@ class LedgerFigures:
     hashes: Mapping[int, str] = field(default_factory=dict, hash=False)
     longest_interval: float = 0.0
     is_unlisted: bool = False
+    gapped: int = 0
 
 
 #: what a node does for the transaction of a client
@@ -401,6 +407,7 @@ class ProgramAnswer:
     `partner` is set if the node has passed the request on: it is the organization whose answer this is. With a `contract`, it is
     the answer of that organization's chaincode in `channel`.
     `has_metrics`: whether the answer was a page of metrics, with `requests`. None for other programs and in earlier snapshots.
+    `is_unreachable`: the API server could not connect to the pod's machine.
     """
 
     network: str
@@ -415,6 +422,7 @@ class ProgramAnswer:
     contract: str = ""
     has_metrics: bool | None = None
     requests: tuple[RequestCounts, ...] = ()
+    is_unreachable: bool = False
 
 
 @with_config(_STRICT)

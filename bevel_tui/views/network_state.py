@@ -289,6 +289,8 @@ def _judge_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) ->
     answer = line.facts.get("answer") if line is not None else None
     if answer == "no":
         return NetworkState("down", "Ledger takes no transactions", reason)
+    if line is not None and "impaired" in line.facts:
+        return NetworkState("degraded", "Ledger may not take transactions", reason)
     if line is None or answer != "yes":
         return NetworkState("unknown", "Ledger may not take transactions", reason)
     if blocked := line.facts.get("not-from", "").split():

@@ -105,6 +105,8 @@ class RecordedCluster:
     ) -> tuple[str, ...]:  # fmt: skip
         return self.container_logs.get(f"{namespace}/{pod}/{container}", ())[-tail:]
 
+    find_logs = logs
+
 
 async def report_unreachable_vault(address: str, namespaces: set[str]) -> VaultHealth:
     """The addresses in recorded pods are names inside their cluster, which this machine must not look up."""

@@ -34,6 +34,10 @@ def list_quotations(snapshot: Snapshot) -> str:
     return " ".join(finding.cause for finding in diagnose(snapshot).findings)
 
 
+def list_evidence(snapshot: Snapshot) -> str:
+    return " ".join(line for finding in diagnose(snapshot).findings for line in finding.evidence)
+
+
 def test_errors_of_a_start_are_no_cause():
     quotations = list_quotations(read("besu-removed-peers"))
     assert "0 peers" in quotations
@@ -54,8 +58,10 @@ def test_new_error_does_not_revive_those_of_the_start():
 
 @pytest.mark.parametrize(("seconds_ago", "is_quoted"), [(5, True), (120, False)])
 def test_answer_of_a_working_node_outdates_its_errors(seconds_ago, is_quoted):
-    quotations = list_quotations(add_error(read("fabric-absent-endorser"), ORDERER, seconds_ago))
-    assert ("odd-state" in quotations) == is_quoted
+    snapshot = add_error(read("fabric-absent-endorser"), ORDERER, seconds_ago)
+    quotations = list_quotations(snapshot)
+    assert ("odd-state" in list_evidence(snapshot)) == is_quoted
+    assert "odd-state" not in quotations
     assert "SigFilter" not in quotations and "_replicator" not in quotations
 
 

@@ -6,10 +6,71 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.first_cause import locate_first_cause
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.records.snapshot_file import load
 
 REAL = Path(__file__).parent / "real"
+SNAPSHOTS = {path.name.removesuffix(".json.gz"): path for path in REAL.parents[1].rglob("*.json.gz")}
+#: the code of the first cause and its place in the network, for every snapshot that the project stores
+FIRST_CAUSES = {
+    "besu-absent-validators": "LEDGER-OUTAGE nodes alpha/validator-1 beta/validator-beta-1",
+    "besu-blocked-port": "NET-ANSWER nodes carrier/member-carrier-1",
+    "besu-body-limit": "CHANGED gateway east",
+    "besu-connection-leak": "POD-PROBE nodes beta/validator-beta-1",
+    "besu-damaged-database": "DATA-BROKEN nodes beta/validator-beta-1",
+    "besu-deleted-class-slow-api": "HELM-GONE gateway west",
+    "besu-deleted-routes": "HELM-GONE nodes carrier/member-carrier-1",
+    "besu-lame-delegation": "DNS-ZONE name east",
+    "besu-large-packets-both": "NET-PARTITION link east>west west>east",
+    "besu-lost-proposals": "NET-PARTITION link east>west west>east",
+    "besu-mtu": "LEDGER-BEHIND nodes carrier/member-carrier-1",
+    "besu-removed-peers": "NET-PARTITION link east>west west>east",
+    "besu-replaced-key": "LEDGER-VOTE nodes alpha/validator-1",
+    "besu-starved": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 supplychain/validator-3 supplychain/validator-4",
+    "besu-two-clusters.snapshot": None,
+    "besu-wrong-load-balancer": "NET-ANSWER gateway west",
+    "besu-wrong-tls-secret": "SHARED nodes carrier/validator-carrier-1 carrier/validator-carrier-2 carrier/member-carrier-1",
+    "certificate-expired": "TLS-EXPIRED nodes carrier/peer0",
+    "couchdb-disk-full": "PVC-FULL nodes carrier/peer0",
+    "drain": "POD-SCHED-CPU nodes supplychain/peer1",
+    "fabric-absent-endorser": "LEDGER-REQUESTS nodes supplychain/peer0",
+    "fabric-approved-wrong-package": "LEDGER-REQUESTS nodes carrier/peer0",
+    "fabric-blocked-port": "NET-ANSWER nodes carrier/peer0",
+    "fabric-broadcast-timeout": "CHANGED nodes carrier/peer0",
+    "fabric-chaincode-port": "CHANGED nodes supplychain/cc-asset-transfer-basic",
+    "fabric-cut-outward": "NET-PARTITION link west>east",
+    "fabric-dead-resolver-after-restart": "POD-RESOLVE nodes carrier/peer0",
+    "fabric-hung-chaincode": "POD-HUNG nodes carrier/cc-accounts",
+    "fabric-lost-package": "LEDGER-REQUESTS nodes supplychain/peer0",
+    "fabric-maintenance-mode": "LEDGER-REQUESTS nodes supplychain/peer0",
+    "fabric-partition.snapshot": "NET-PARTITION link east>west west>east",
+    "fabric-removed-orderers": "LEDGER-CHANNEL nodes supplychain/orderer2",
+    "fabric-wrong-package-id": "CHANGED nodes carrier/cc-asset-transfer-basic",
+    "fabric-wrong-tls-secret": "TLS-SERVED gateway west",
+    "fabric-wrong-tls-secret-after-start": "TLS-SERVED gateway west",
+    "hung-orderer": "POD-HUNG nodes supplychain/orderer1",
+    # recorded without measurements, so the dead machine behind the gateway is unknown
+    "node-loss": "NET-CLOSED gateway east",
+}
+
+
+def describe_first_cause(snapshot):
+    location = locate_first_cause(snapshot, diagnose(snapshot), snapshot.networks[0])
+    if location is None:
+        return None
+    links = [f"{source}>{target}" for source, target in sorted(location.links)]
+    places = links or [f"{node.organization}/{node.release}" for node in location.nodes] or [location.cluster]
+    return f"{location.finding.code} {location.part} {' '.join(places)}"
+
+
+def test_every_stored_snapshot_has_an_expected_first_cause():
+    assert SNAPSHOTS.keys() == FIRST_CAUSES.keys()
+
+
+@pytest.mark.parametrize("name", FIRST_CAUSES)
+def test_first_cause(name):
+    assert describe_first_cause(load(SNAPSHOTS[name])) == FIRST_CAUSES[name]
 
 
 @pytest.mark.parametrize(
@@ -78,7 +139,7 @@ def test_an_unready_validator_that_votes_stops_only_its_clients():
 def test_equal_pools_do_not_blame_the_link():
     snapshot = load(REAL / "besu-lost-proposals.json.gz")
     equal = replace(snapshot, ledgers=tuple(replace(one, waiting=60) for one in snapshot.ledgers))
-    assert [root.code for root in diagnose(equal).roots] == ["LEDGER-ROUNDS"]
+    assert [root.code for root in diagnose(equal).roots] == ["LEDGER-OUTAGE"]
 
 
 def test_a_halt_names_the_voters_outside_the_preset():

@@ -46,7 +46,7 @@ def test_a_word_or_symptom_selects_no_remedy(message: str) -> None:
         (['Error: Get "https://10.96.0.1:443/api/v1": TLS handshake timeout'], "NO_PROXY"),
         (["Error making request.", "URL: GET /", "Message:", "Client sent an HTTP request to an HTTPS server."], "uses TLS"),
         (["fatal error: odd signal", *_FRAMES * 300], "odd signal"),
-        ([], "No log output"),
+        ([], "log is empty"),
     ],
 )  # fmt: skip
 def test_details_of_a_crash_decide(log: list[str], expected: str) -> None:

@@ -96,7 +96,8 @@ def test_full_disk_is_the_claim_only_below_its_mount(path, expected):
 
 
 @pytest.mark.parametrize(
-    ("line", "expected"), [("INFO Starting new round 4", "two thirds"), ("INFO Waiting for a pivot block", NO_REMEDY)]
+    ("line", "expected"),
+    [("INFO Starting new round 4", "validators are ready"), ("INFO Waiting for a pivot block", NO_REMEDY)],
 )
 def test_halted_ledger_blames_validators_only_during_consensus(line, expected):
     assert expected in describe_cluster(**build.running_node(line), checks=(halted(3),))

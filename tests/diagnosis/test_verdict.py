@@ -300,10 +300,10 @@ def test_validators_voted_out_by_hand_are_not_missed():
 
 def test_missing_strangers_are_not_taken_for_grown_rounds():
     network, halted = describe(*BESU), besu_pages(each(5, 5), each(300, 300))
-    assert judge_health(take(network, halted), network).has_grown_rounds
+    assert judge_health(take(network, halted), network).has_connected_quorum
     network = with_voters(network, 5, "0xa", "0xb", "0xc")
     health = judge_health(take(network, halted), network)
-    assert (health.answer, health.has_grown_rounds) == ("no", False)
+    assert (health.answer, health.has_connected_quorum) == ("no", False)
     assert "0xa" in health.reason
     assert judge(take(network, besu_pages(each(5, 5), each(3, 3))))[0] == "yes"
 

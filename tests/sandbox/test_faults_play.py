@@ -29,6 +29,7 @@ from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.faults.machine_faults import MACHINE_SCRIPTS
 from bevel_tui.sandbox.faults.namespace_faults import SPACES
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.fault import Fault
@@ -61,6 +62,8 @@ LATER = {
     "hung",
     "hung-couchdb",
     "late-rounds",
+    "starved",
+    "machine-lost",
 }
 PLACED = [f for f in FAULTS if f.name not in LATER and f.script not in SCRIPTS]
 CLUSTERS = [f for f in FAULTS if f.script in SCRIPTS]
@@ -82,7 +85,13 @@ def test_each_fault_has_a_code_in_the_catalogue() -> None:
     assert {fault.code for fault in FAULTS} <= set(BY_CODE)
     assert len({fault.name for fault in FAULTS}) == len(FAULTS)
     assert sorted(f.name for group in GROUPS for f in group) == sorted(f.name for f in PLACED)
-    assert {fault.script for fault in FAULTS if fault.script} == {*SPACES, *SCRIPTS, "partition", "one_way"}
+    assert {fault.script for fault in FAULTS if fault.script} == {
+        *SPACES,
+        *SCRIPTS,
+        *MACHINE_SCRIPTS,
+        "partition",
+        "one_way",
+    }
 
 
 def objects(space: str) -> list[dict[str, Any]]:

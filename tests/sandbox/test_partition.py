@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 from contextlib import asynccontextmanager, suppress
+from itertools import chain
 
 import pytest
 
@@ -22,6 +23,7 @@ from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+from bevel_tui.views.network_state import judge_networks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
@@ -38,7 +40,7 @@ async def deploy_and_watch(network, tmp_path):
             await watching.probe()
             assert api.diagnose(watching.now()).findings == ()
             assert all(figures.height is not None and figures.peers for figures in watching.now().ledgers)
-            yield running.runtime.world, watching, options
+            yield running, watching, options
 
 
 def find_line(events):
@@ -54,13 +56,32 @@ async def wait_for_health(watching, is_reached):
 
 
 @asynccontextmanager
-async def strike(world, watching, fault):
+async def strike(sandbox, watching, fault):
     """Yield the health and the root causes once the nodes show the fault, and wait for silence after its end."""
-    heal = await activate_fault(world, {}, fault)
+    heal = await activate_fault(sandbox.runtime.world, sandbox.clusters, fault)
     health = await wait_for_health(watching, lambda health: health.cuts or health.broken_links)
     yield health, api.diagnose(watching.now()).roots
     await heal()
     await wait_for_health(watching, lambda health: not health.reason)
+
+
+async def assert_one_answer(watching, options):
+    """The dashboard's watch and the single snapshot of `status` and `diagnose` give the same state and first cause."""
+    single = await api.snapshot(watching.networks(), kubeconfig=options.kubeconfig, probe=True)
+    answers = []
+    for snapshot in (single, watching.now()):
+        diagnosis = api.diagnose(snapshot)
+        answers.append(([state.name for state in judge_networks(snapshot, diagnosis).values()], diagnosis.roots[0].id))
+    assert answers[0] == answers[1]
+
+
+def count_measuring_requests(sandbox):
+    counts = (server.counts.requests.items() for server in sandbox.clusters.values())
+    leases = sum(
+        len(list(server.store.collection("leases.coordination.k8s.io").all("kube-node-lease")))
+        for server in sandbox.clusters.values()
+    )
+    return leases + sum(count for (_, _, resource), count in chain(*counts) if resource == "nodes/proxy")
 
 
 async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
@@ -68,12 +89,12 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
     chaincode = "  chaincodes: [{name: assets, external: {image: example.test/assets:1}}]\n"
     preset.write_text(dump(api.load("fabric-two-clusters")).replace("  type: fabric\n", f"  type: fabric\n{chaincode}"))
     network = api.load(str(preset))
-    async with deploy_and_watch(network, tmp_path / "state") as (world, watching, options):
-        calls = count_gateway_calls(world)
+    async with deploy_and_watch(network, tmp_path / "state") as (sandbox, watching, options):
+        calls = count_gateway_calls(sandbox)
         assert (await ask_nodes_once(watching, network.name, relays=False)).sentence == "takes transactions"
-        assert count_gateway_calls(world) == calls > 0
+        assert count_gateway_calls(sandbox) == calls > 0
 
-        async with strike(world, watching, "hung:carrier-net/cc-*") as (health, (root,)):
+        async with strike(sandbox, watching, "hung:carrier-net/cc-*") as (health, (root,)):
             assert (health.answer, root.code, root.namespace) == ("no", "POD-HUNG", "carrier-net")
             line = find_line([event async for event in api.check(network, options)])
             assert (line.status, line.summary) == ("failed", health.sentence)
@@ -81,14 +102,14 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
             assert (await api.act(restart, kubeconfig=options.kubeconfig)).ok
             await wait_for_health(watching, lambda health: health.answer == "yes")
 
-        async with strike(world, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
+        async with strike(sandbox, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
             assert health.sentence == "takes transactions, but CouchDB of peer1 of supplychain does not answer"
 
-        async with strike(world, watching, "one-way:*west") as (health, (root,)):
+        async with strike(sandbox, watching, "one-way:*west") as (health, (root,)):
             assert health.sentence == "takes transactions, but not from carrier: cluster west cannot reach east"
             assert root.code == "NET-PARTITION"
 
-        async with strike(world, watching, "partition") as (health, (root,)):
+        async with strike(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, root.code) == ("no", "NET-PARTITION")
 
         east, west = [await KubeClient.connect(cluster.context, options.kubeconfig) for cluster in network.clusters]
@@ -105,8 +126,8 @@ CARRIER = "carrier-net"
 PEER = ObjectRef("v1", "Pod", "fabric-peernode-peer0-0", CARRIER)
 
 
-def count_gateway_calls(world):
-    return sum(counters.total() for counters in world.ledger(Ledgers).counters.values())
+def count_gateway_calls(sandbox):
+    return sum(counters.total() for counters in sandbox.runtime.world.ledger(Ledgers).counters.values())
 
 
 async def wait_for_roots(watching, is_reached):
@@ -184,23 +205,45 @@ async def wipe_peer(west, watching):
 
 
 async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
-    async with deploy_and_watch(api.load("besu-two-clusters"), tmp_path) as (world, watching, _):
-        async with strike(world, watching, "hung:*validator-[34]-0") as (health, roots):
+    async with deploy_and_watch(api.load("besu-two-clusters"), tmp_path) as (sandbox, watching, options):
+        await api.snapshot(watching.networks(), kubeconfig=options.kubeconfig, probe=True)
+        assert count_measuring_requests(sandbox) == 0
+
+        async with strike(sandbox, watching, "hung:*validator-[34]-0") as (health, roots):
             assert health.answer == "no"
             assert [root.code for root in roots] == ["POD-HUNG"] * 2
             (listed,) = watching.now().networks[0].voters
             assert (listed.needed, len(listed.nodes), listed.strangers) == (3, 4, ())
 
+        async with strike(sandbox, watching, "machine-lost:*validator-1-0") as (health, roots):
+            assert (roots[0].code, roots[0].kind) == ("NODE-NOTREADY", "Node")
+            assert "validator-1 of supplychain" in roots[0].cause
+            await assert_one_answer(watching, options)
+
         # all validators of the preset are in one cluster
-        async with strike(world, watching, "partition") as (health, (root,)):
+        async with strike(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
+            await assert_one_answer(watching, options)
 
 
 @pytest.mark.long
 async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
     network = api.load("besu-two-clusters")
-    async with deploy_and_watch(network, tmp_path) as (world, watching, options):
-        await activate_fault(world, {}, "late-rounds:*validator-[12]-0")
+    async with deploy_and_watch(network, tmp_path) as (sandbox, watching, options):
+        heal = await activate_fault(sandbox.runtime.world, sandbox.clusters, "starved:*validator-[12]-0")
+        health = await wait_for_health(watching, lambda health: health.stopped)
+        (root,) = api.diagnose(watching.now()).roots
+        assert (root.code, health.has_grown_rounds) == ("POD-LIMIT", False)
+        assert count_measuring_requests(sandbox) > 0
+        starts = {state.start for state in health.nodes}
+        impatient = network.model_copy(update={"probe": network.probe.model_copy(update={"retry": 0.0})})
+        events = [event async for event in api.deploy(impatient, options)]
+        assert next(event.finding.id for event in events if event.type == "finding-raised") == root.id
+        assert {state.start for state in (await wait_for_health(watching, bool)).nodes} == starts
+        await heal()
+        await wait_for_health(watching, lambda health: not health.reason)
+
+        await activate_fault(sandbox.runtime.world, sandbox.clusters, "late-rounds:*validator-[12]-0")
         await wait_for_health(watching, lambda health: health.has_grown_rounds)
         (root,) = api.diagnose(watching.now()).roots
         assert root.code == "LEDGER-ROUNDS"

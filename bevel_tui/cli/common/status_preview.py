@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from bevel_tui.cli.output.text_stream import is_dumb, is_terminal
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
@@ -42,7 +43,23 @@ def describe_progress(snapshot: Snapshot) -> Iterator[str]:
     """The lines about an incomplete snapshot."""
     for network in snapshot.networks:
         yield from _describe_network(snapshot, network)
-    yield f"Checking ... {len(snapshot.checks)} results so far" if snapshot.networks else "Reading the clusters ..."
+    yield f"Waiting for {_name_awaited(snapshot)} ..."
+
+
+def _name_awaited(snapshot: Snapshot) -> str:
+    from bevel_tui.diagnosis.health.judge import judge_health
+    from bevel_tui.diagnosis.health.model import name_nodes
+
+    connecting = [cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "connecting"]
+    if connecting or not snapshot.networks:
+        return f"the API server of {join_names(connecting, most=3)}" if connecting else "the clusters"
+    healths = [judge_health(snapshot, network) for network in snapshot.networks]
+    if unasked := [state for health in healths for state in health.nodes if state.unasked and not state.answers]:
+        return f"{name_nodes(unasked)} to respond"
+    checked = {check.cluster for check in snapshot.checks}
+    if unchecked := [cluster.cluster for cluster in snapshot.clusters if cluster.cluster not in checked]:
+        return f"the reachability checks in {join_names(unchecked, most=3)}"
+    return "logs and measurements"
 
 
 def _describe_network(snapshot: Snapshot, network: NetworkFacts) -> Iterator[str]:

@@ -241,7 +241,25 @@ class KubeClient(Transport):
         size: int | None = None,
         timestamps: bool = False,
     ) -> tuple[str, ...]:
-        """Return the last `tail` log lines of a container; empty if there are none, or the pod or container is gone.
+        """Like `find_logs`, but a log that is unavailable is empty."""
+        lines = await self.find_logs(
+            namespace, pod, container, previous=previous, tail=tail, since=since, size=size, timestamps=timestamps
+        )
+        return lines or ()
+
+    async def find_logs(
+        self,
+        namespace: str,
+        pod: str,
+        container: str,
+        *,
+        previous: bool = False,
+        tail: int = 50,
+        since: int | None = None,
+        size: int | None = None,
+        timestamps: bool = False,
+    ) -> tuple[str, ...] | None:
+        """Return the last `tail` log lines of a container, or None if it has not started or is gone.
 
         `since` limits them to the last seconds, `size` to a number of bytes. With `timestamps`, each line begins with its
         time (RFC 3339).
@@ -255,7 +273,7 @@ class KubeClient(Transport):
             # A kubelet that has already removed the container returns this text with status 200.
             if not text.startswith("unable to retrieve container logs for "):
                 return tuple(text.splitlines())
-        return ()
+        return None
 
     async def follow_logs(
         self, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False

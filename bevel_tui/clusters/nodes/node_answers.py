@@ -36,6 +36,8 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
 _AT_ONCE = 64
+#: the statuses with which an API server says that it cannot connect to a kubelet
+_NO_KUBELET = frozenset({500, 502, 503, 504})
 #: the preface of HTTP/2 and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4)
 _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
 #: seconds between two readings of a node that may be stuck
@@ -61,6 +63,7 @@ class ProgramReply(NamedTuple):
     detail: str = ""
     page: str = ""
     seconds: float = 0.0
+    is_unreachable: bool = False
 
 
 class NodeAnswers(NamedTuple):
@@ -82,9 +85,11 @@ async def ask_program(
             async with asyncio.timeout(seconds):
                 local_port = await stack.enter_async_context(client.forward_port(namespace, pod, program.port))
         except ApiError as error:
-            return ProgramReply("unasked", error.message)
+            return ProgramReply("unasked", error.message, is_unreachable=error.status in _NO_KUBELET)
         except (TimeoutError, OSError):
-            return ProgramReply("unasked", f"the cluster did not forward a port within {seconds:g} s")
+            return ProgramReply(
+                "unasked", f"the cluster did not forward a port within {seconds:g} s", is_unreachable=True
+            )
         started = _read_waiting_time()
         try:
             page = await _send_request(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds), program)
@@ -352,7 +357,7 @@ class _Asker:
 
     def make_answer(self, state: NodeState, program: Program, reply: ProgramReply) -> ProgramAnswer:
         names = (self.network.name, state.node.organization, state.node.release, program.name)
-        answer = ProgramAnswer(*names, reply.state, reply.detail, state.start)
+        answer = ProgramAnswer(*names, reply.state, reply.detail, state.start, is_unreachable=reply.is_unreachable)
         if program.port != self.metrics.port or reply.state != "answers":
             return answer
         requests = self.requests[_identify_start(state)] if reply.page else ()

@@ -1,7 +1,7 @@
 """The possible causes that follow from a network's `Health`, for the search in `root_causes`.
 
-The cause of a fault is the broken link that is nearest to the ledger, and a change on that link is the first suspect. What
-running programs complain about is a consequence of it.
+The search walks the broken path: the link, its pod with all containers, the pod's volumes, and its machine. A change on the link
+is the first suspect. What running nodes complain about is a consequence, and what is off the path comes last.
 """
 
 from __future__ import annotations
@@ -9,15 +9,19 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 
-from bevel_tui.diagnosis.finding import ClusterItem
+from bevel_tui.diagnosis.check_outcomes import is_timed_out
+from bevel_tui.diagnosis.finding import ClusterItem, lacks_remedy
+from bevel_tui.diagnosis.health.broken_path import PathPod, list_path_pods, sort_links
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink
+from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
-from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS, is_unreached_pod
+from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_unreached_pod
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
+from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import NetworkFacts
 
@@ -29,6 +33,12 @@ _COMPLAINTS = frozenset(
 _SEPARATING = frozenset(
     {"NET-POLICY", "CLUSTER-DNS", "LEDGER-GENESIS", "CERT-ADDRESS", "CERT-EXPIRED", "CERT-UNKNOWN", "POD-RESOLVE"}
 )
+#: what a node shows if it does not get enough CPU or memory
+_SLOWNESS = frozenset({HUNG, OUTAGE, ROUNDS, "POD-PROBE", "POD-LIVENESS"})
+#: findings that say which link is broken, but not why
+_SYMPTOMS = frozenset(
+    {*_SLOWNESS, PARTITION, "LEDGER-BEHIND", "LEDGER-HEIGHT", "LEDGER-PEERS", "LEDGER-REQUESTS", "NET-CLOSED"}
+) - {ROUNDS}
 #: dependencies between a workload and its problem: ReplicaSet, pod, Kubernetes node
 _FAR = 3
 
@@ -45,6 +55,21 @@ def is_complaint(finding: Finding) -> bool:
     return is_from_running_node and (finding.code in _COMPLAINTS or finding.code.endswith("-LEADER"))
 
 
+def is_symptom(finding: Finding) -> bool:
+    """Whether a finding names a broken link without its cause."""
+    return finding.code in _SYMPTOMS or is_timed_out(finding) or is_unreached_pod(finding)
+
+
+def list_ledger_causes(needs: DependencyGraph, findings: Mapping[str, Finding]) -> list[LedgerCauses]:
+    """The search in each network, for findings by id that are linked to their causes already."""
+
+    def find_root(finding: Finding) -> Finding:
+        cause = findings.get(finding.caused_by or "")
+        return find_root(cause) if cause else finding
+
+    return [LedgerCauses(needs, network, findings, find_root) for network in needs.snapshot.networks]
+
+
 class LedgerCauses:
     """The candidates in one network, the best first. `find_root` follows the causes that are chosen so far."""
 
@@ -58,6 +83,47 @@ class LedgerCauses:
         self.network, self.health = network, judge_health(needs.snapshot, network)
         self._needs, self._findings, self._find_root = needs, findings, find_root
         self.is_interrupted = bool(self.health.stopped or self.find_outage(PARTITION))
+        self.pods = list_path_pods(needs.snapshot, self.health)
+
+    def list_path_causes(self, standing: Sequence[Finding]) -> list[Finding]:
+        """The root causes on the broken path, in the order of the walk. Empty unless the ledger is impaired."""
+        outages = (f for f in standing if f.code in {PARTITION, ROUNDS, OUTAGE} and f.name == self.network.name)
+        on_path = list(outages)
+        for broken in sort_links(self.health):
+            on_path += filter(None, [self.find_link_cause(broken, standing)])
+            on_path += (finding for finding in standing if _describes(finding, broken))
+        by_subject = group_pairs((locate_finding(finding), finding) for finding in standing)
+        for item in (item for path_pod in self.pods for item in path_pod.list_items()):
+            on_path += by_subject.get(item, ())
+        return list({root.id: root for root in map(self._find_root, on_path)}.values())
+
+    def is_unknown_log(self, finding: Finding) -> bool:
+        """Whether a finding only quotes an unrecognized line of a running pod. That is no cause for a broken path."""
+        is_own = finding.namespace in self.network.namespaces.get(finding.cluster, ())
+        return finding.code == "POD-LOG" and is_own and self.health.is_impaired and lacks_remedy(finding)
+
+    def list_affected_pods(self, symptom: Finding) -> list[PathPod]:
+        """The pods on the part of the path that a symptom is about."""
+        if symptom.kind == "Pod":
+            return [one for one in self.pods if one.item == locate_finding(symptom)]
+        if symptom.code in {PARTITION, ROUNDS, OUTAGE}:
+            return self.pods if symptom.name == self.network.name else []
+        ends = [end for broken in self._list_described_links(symptom) for end in (broken.state, *broken.far_ends)]
+        gateways = [one for one in self.pods if one.state is None and one.cluster.cluster == symptom.cluster]
+        return [one for one in self.pods if one.state in ends] + (gateways if symptom.kind == "Host" else [])
+
+    def list_shortages(self, symptom: Finding) -> Iterator[Finding]:
+        """The limits and the busy machines that explain a symptom. A node that is starting uses all it gets, so it is left out.
+
+        A busy machine is common and slows all its pods down, so it only explains symptoms of slowness.
+        """
+        is_slow = symptom.code in _SLOWNESS and not self.health.strangers
+        is_overloaded = is_timed_out(symptom) or symptom.code in {"LEDGER-BEHIND", "LEDGER-REQUESTS"}
+        codes = {AT_LIMIT, BUSY_MACHINE} if is_slow else {AT_LIMIT} if is_overloaded else set()
+        shortages = {locate_finding(finding): finding for finding in self._findings.values() if finding.code in codes}
+        for path_pod in self.list_affected_pods(symptom) if shortages else ():
+            if path_pod.state is None or path_pod.state.pod or symptom.kind == "Pod":
+                yield from (shortages[item] for item in path_pod.list_items() if item in shortages)
 
     def find_outage(self, *codes: str) -> Finding | None:
         """The finding about the whole network with one of these codes."""
@@ -133,14 +199,12 @@ class LedgerCauses:
             if broken.state in self.health.culprits and (cause := self.find_link_cause(broken, standing)):
                 yield cause
         roots = [self._find_root(finding) for finding in own if is_complaint(finding)]
-        yield from filter(self._explains_halt, roots)
+        yield from filter(self.explains_halt, roots)
         if rounds := self.find_outage(ROUNDS):
             yield rounds
         yield from (*obstacles, *self.list_changes(outage))
-        if not self.health.strangers:  # otherwise the outage names a cause, and the complaints follow from it
-            yield from roots
 
-    def _explains_halt(self, root: Finding) -> bool:
+    def explains_halt(self, root: Finding) -> bool:
         """Whether a finding names another reason for missing blocks than waiting validators, such as a block that they refuse."""
         if root.code == "LEDGER-HEIGHT":
             return any(map(is_failure, root.evidence))
@@ -158,6 +222,11 @@ class LedgerCauses:
         roots = (self._find_root(candidate) for candidate in candidates if candidate.severity == "error")
         return next((root for root in roots if not is_complaint(root)), None)
 
+    def find_link_symptom(self, standing: Sequence[Finding]) -> Finding | None:
+        """The root of the finding about the first broken link, even if it only is a complaint."""
+        described = (f for broken in sort_links(self.health) for f in standing if _describes(f, broken))
+        return next(map(self._find_root, described), None)
+
     def _list_blamed(self, findings: Sequence[Finding], dependencies: list[ClusterItem]) -> list[Finding]:
         """The problems of workloads and of what they depend on, the closest first."""
         for _ in range(_FAR):
@@ -166,7 +235,7 @@ class LedgerCauses:
         for finding in findings:
             for node in list_blamed_nodes(finding):
                 by_subject.setdefault(node, finding)
-            if finding.code not in {"EXPOSED", "POD-LOG"}:
+            if finding.code not in {"EXPOSED", "POD-LOG", AT_LIMIT, BUSY_MACHINE}:
                 by_subject.setdefault(locate_finding(finding), finding)
         objects = (one for one in dependencies if one.kind not in {"Cluster", "Namespace"})
         return [by_subject[one] for one in objects if one in by_subject]
@@ -191,4 +260,5 @@ def _describes(finding: Finding, broken: BrokenLink) -> bool:
         return (finding.cluster, finding.code) == (check.cluster, choose_finding_code(check))
     if finding.kind == "Service":
         return (finding.cluster, f"{finding.namespace}/{finding.name}") == (check.cluster, check.target)
-    return finding.kind == "Host" and finding.name.partition(":")[0] == broken.host
+    is_same_target = (finding.cluster, finding.facts.check_target) == (check.cluster, check.target)
+    return finding.kind == "Host" and (is_same_target or finding.name.partition(":")[0] == broken.host)

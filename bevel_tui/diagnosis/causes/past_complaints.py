@@ -1,30 +1,30 @@
-"""A log line only explains a link that is broken now, and only if it is newer than the last proof that this link has worked.
+"""Drop the log lines that no longer describe the present.
 
-Programs log errors while they start, and a log keeps its errors for minutes after a repair. A line with a known meaning names its
-link. Any other line may be about any link of its pod, so each proof for this pod counts.
+Processes log errors while they start, and a log keeps its errors for minutes after a repair. A known line makes a claim, such as
+"there is no leader", and is dropped if a current measurement contradicts that. An unknown line may be about any link of its
+pod, so it is dropped if it is older than the last proof that the pod worked.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from math import inf
+from typing import NamedTuple
 
 from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import OLDEST, find_age
-from bevel_tui.diagnosis.object_fields import age
+from bevel_tui.diagnosis.object_fields import age, list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.ledger_judge import LATENESS
 from bevel_tui.records.checks import split_target
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Finding, LogClaim
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-#: the id of the check that tests the same thing, by the code of a finding
-_CHECKS = {"CERT-ADDRESS": "tls-handshake", "POD-RESOLVE": "dns-resolves", "LEDGER-GENESIS": "ledger-agrees"}
-#: seconds after which a line is older than the checks, which do not record their time, and than the answers of the nodes
+#: seconds after which a line is older than the checks, which do not record their time, and than the responses of the nodes
 _BEFORE_CHECKS, _BEFORE_ANSWERS = 30.0, 60.0
 _NO_PEERS = LazyRegex(r"\b0 peers\b")
 
@@ -80,34 +80,68 @@ def _list_older_lines(log: Sequence[str], seconds: float, now: float) -> Sequenc
     return log if has_older_entry else ()
 
 
-def is_past_complaint(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether a finding rests on a known line of a ready pod, and the checks or the nodes show that its link works."""
-    cluster = snapshot.cluster(finding.cluster)
-    if not finding.facts.is_from_ready_pod or cluster is None or finding.code == "POD-LOG":
+class _ClaimingLine(NamedTuple):
+    """The log line on which a finding rests. `age` is in seconds, and None if the line has no timestamp."""
+
+    snapshot: Snapshot
+    cluster: ClusterSnapshot
+    finding: Finding
+    age: float | None
+
+    @property
+    def is_older_than_checks(self) -> bool:
+        return self.age is not None and self.age >= _BEFORE_CHECKS
+
+    def has_passed(self, check_id: str) -> bool:
+        """Whether a check has passed for the hosts that the line names, or for all if it names none."""
+        hosts = self.finding.blames
+        results = [result for result in self.snapshot.checks if result.id == check_id]
+        results = [result for result in results if not hosts or f"Host//{split_target(result.target)[0]}" in hosts]
+        return {result.status for result in results} == {"ok"}
+
+
+def is_contradicted(snapshot: Snapshot, finding: Finding) -> bool:
+    """Whether a finding rests on a known log line whose claim a current measurement disproves."""
+    cluster, claim = snapshot.cluster(finding.cluster), finding.facts.claim
+    if cluster is None or claim is None:
         return False
-    line_age = find_age(finding.evidence[0], cluster.now)
-    if finding.code in _CHECKS:
-        return _has_passed_checks(snapshot, finding, line_age)
-    network = next((network for network in snapshot.networks if belongs_to(network, finding)), None)
-    if network is None:
-        return False
-    health = judge_health(snapshot, network)
-    if finding.code.endswith("-LEADER"):  # a node logs the refusal during an election, but not the end of that election
-        return {figures.has_leader for state in health.nodes for figures in state.figures} - {None} == {True}
-    return finding.code == "POD-CONNECT" and (line_age or 0.0) > _BEFORE_ANSWERS and _has_working_nodes(health)
+    return _DISPROOFS[claim](_ClaimingLine(snapshot, cluster, finding, find_age(finding.evidence[0], cluster.now)))
 
 
-def _has_working_nodes(health: Health) -> bool:
-    is_asked = any(state.answers for state in health.nodes)
-    return is_asked and all(state.is_working for state in health.nodes) and not (health.stopped or health.cuts)
+def _has_leaders(line: _ClaimingLine) -> bool:
+    networks = (network for network in line.snapshot.networks if belongs_to(network, line.finding))
+    channels = [one for network in networks for one in judge_health(line.snapshot, network).channels.values()]
+    return {channel.has_leader for channel in channels if channel.voters} == {True}
 
 
-def _has_passed_checks(snapshot: Snapshot, finding: Finding, line_age: float | None) -> bool:
-    is_older = finding.code == "CERT-ADDRESS" if line_age is None else line_age >= _BEFORE_CHECKS
-    # pods may use other name servers than this machine, and some nodes only resolve names when they start
-    if finding.code == "POD-RESOLVE" and any(result.status == "failed" for result in snapshot.checks):
-        return False
-    results = [result for result in snapshot.checks if result.id == _CHECKS[finding.code]]
-    if finding.code != "LEDGER-GENESIS":
-        results = [result for result in results if f"Host//{split_target(result.target)[0]}" in finding.blames]
-    return is_older and {result.status for result in results} == {"ok"}
+def _has_space(line: _ClaimingLine) -> bool:
+    """Without a measurement, a pod that has become ready since the line was logged can write again."""
+    pod = line.cluster.find("Pod", line.finding.namespace, line.finding.name) or Pod()
+    volumes = [line.cluster.measurements.volumes.get(f"{pod.namespace}/{claim}") for claim in list_claim_names(pod)]
+    if volumes and all(volumes):
+        return line.is_older_than_checks and not any(volume and volume.is_full for volume in volumes)
+    ready = pod.condition("Ready")
+    return ready.is_true and line.age is not None and age(line.cluster, ready.changed_at) < line.age < OLDEST
+
+
+def _resolves_name(line: _ClaimingLine) -> bool:
+    """Pods may use other name servers than this machine, and some nodes only resolve names at startup."""
+    has_failed_check = any(result.status == "failed" for result in line.snapshot.checks)
+    return line.is_older_than_checks and not has_failed_check and line.has_passed("dns-resolves")
+
+
+def _serves_right_certificate(line: _ClaimingLine) -> bool:
+    return (line.age is None or line.is_older_than_checks) and line.has_passed("tls-handshake")
+
+
+def _has_same_genesis(line: _ClaimingLine) -> bool:
+    return line.is_older_than_checks and line.has_passed("ledger-agrees")
+
+
+_DISPROOFS: dict[LogClaim, Callable[[_ClaimingLine], bool]] = {
+    "no-leader": _has_leaders,
+    "no-space": _has_space,
+    "unresolved-name": _resolves_name,
+    "wrong-certificate": _serves_right_certificate,
+    "other-genesis": _has_same_genesis,
+}

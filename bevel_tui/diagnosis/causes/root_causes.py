@@ -14,9 +14,9 @@ from collections.abc import Iterable, Iterator
 from itertools import takewhile
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
-from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, is_complaint
+from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, is_complaint, list_ledger_causes
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lost_backend, is_noise_for
-from bevel_tui.diagnosis.causes.past_complaints import is_past_complaint
+from bevel_tui.diagnosis.causes.past_complaints import is_contradicted
 from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
@@ -31,6 +31,7 @@ from bevel_tui.diagnosis.rules.dependencies import (
 )
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_unreached_pod
+from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 
@@ -44,6 +45,8 @@ GRAVITY = {"error": 0, "warning": 1, "info": 2}
 #: the findings about a whole network, and about links of nodes whose objects are all in order
 _OF_NETWORKS = frozenset({PARTITION, ROUNDS, OUTAGE})
 _OF_LINKS = frozenset({"LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
+#: high usage, which only explains a symptom that has no other cause
+_SHORTAGES = frozenset({AT_LIMIT, BUSY_MACHINE})
 #: what Kubernetes and the pod's own log say about a program that hangs
 _SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT", "POD-STALLED"})
 #: number of characters from which the last clause of a message shows that another finding repeats it
@@ -60,7 +63,7 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     """Connect findings with their causes, and put each root cause before its consequences. Normal waits without a
     cause are left out."""
     needs = DependencyGraph(snapshot)
-    search = _CauseSearch(needs, _select_present(snapshot, found))
+    search = _CauseSearch(needs, _select_present(needs, found))
     search.choose_causes()
     reported = {}
     for finding in search.list_reported():
@@ -73,13 +76,17 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     return Diagnosis(findings=tuple(add_other_logs(needs, ordered_findings, logs)))
 
 
-def _select_present(snapshot: Snapshot, found: Iterable[Finding]) -> dict[str, Finding]:
-    """The findings by id, without past complaints. A hang that is only inferred yields to any other problem of its pod."""
+def _select_present(needs: DependencyGraph, found: Iterable[Finding]) -> dict[str, Finding]:
+    """The findings by id, without contradicted log lines, and without unknown ones while a path is broken.
+
+    A hang that is only inferred yields to any other problem of its pod.
+    """
+    ledgers = list_ledger_causes(needs, {})
     present: dict[str, Finding] = {}
     for finding in found:
-        if not is_past_complaint(snapshot, finding):
+        if not is_contradicted(needs.snapshot, finding) and not any(one.is_unknown_log(finding) for one in ledgers):
             present.setdefault(finding.id, finding)
-    vague = {HUNG, "POD-LOG", *UNNAMED}
+    vague = {HUNG, "POD-LOG", *_SHORTAGES, *UNNAMED}
     explained = {locate_finding(f) for f in present.values() if f.code not in vague and f.severity != "info"}
     return {
         key: finding
@@ -99,7 +106,7 @@ class _CauseSearch:
         self._ledgers = [LedgerCauses(needs, network, findings, self._find_root) for network in needs.snapshot.networks]
         self._by_subject: dict[ClusterItem, list[Finding]] = {}
         for finding in self._ranked:
-            if finding.code not in _OF_NETWORKS and not is_unreached_pod(finding):
+            if finding.code not in _OF_NETWORKS | _SHORTAGES and not is_unreached_pod(finding):
                 for subject in (locate_finding(finding), *list_blamed_nodes(finding)):
                     self._by_subject.setdefault(subject, []).append(finding)
         self._redundant: set[str] = set()
@@ -112,6 +119,16 @@ class _CauseSearch:
         standing = [finding for finding in self.list_reported() if finding.code not in _OF_NETWORKS]
         for ledger in self._ledgers:
             self._explain_complaints(ledger, standing, self._explain_outage(ledger, standing))
+            self._explain_symptoms(ledger)
+
+    def _explain_symptoms(self, ledger: LedgerCauses) -> None:
+        """Look at the measurements for each link that is still unexplained. All closed ports of a gateway are one fault."""
+        reported = self.list_reported() if ledger.health.is_impaired else []
+        for root in ledger.list_path_causes(reported):
+            self._choose(root, ledger.list_shortages(root))
+            for other in reported if root.code == "NET-CLOSED" else ():
+                if (other.code, other.cluster) == (root.code, root.cluster) and other.id not in self.causes:
+                    self._choose(other, [root])
 
     def _explain_outage(self, ledger: LedgerCauses, standing: list[Finding]) -> Finding | None:
         """Choose the cause of a network's outage or partition, and return that finding if it is to be reported."""
@@ -127,7 +144,7 @@ class _CauseSearch:
     def _explain_complaints(self, ledger: LedgerCauses, standing: list[Finding], outage: Finding | None) -> None:
         """A link that the ledger can do without does not explain a log that has consequences of its own."""
         links = (ledger.find_link_cause(broken, standing) for broken in ledger.health.broken_links)
-        if (cause := outage or next(filter(None, links), None)) is None:
+        if (cause := outage or next(filter(None, links), None) or ledger.find_link_symptom(standing)) is None:
             return
         settled = {*self.causes, *(() if outage else self.causes.values())}
         for finding in filter(is_complaint, standing):
@@ -205,10 +222,19 @@ class _CauseSearch:
         is_in_outage = self._is_outage_complaint(finding)
         for dependency in _walk_dependencies(self._needs, finding):
             for candidate in self._by_subject.get(dependency, ()):
-                if is_in_outage and candidate.kind == "Ledger" and is_complaint(candidate):
+                if (
+                    candidate.kind == "Ledger"
+                    and is_complaint(candidate)
+                    and (is_in_outage or self._is_mere_halt(candidate))
+                ):
                     continue
                 if (candidate.code in LAST_RESORT) == is_last and _can_explain(self._needs, candidate, finding):
                     yield candidate
+
+    def _is_mere_halt(self, finding: Finding) -> bool:
+        """Whether a check has only seen that a node gets no blocks, which `Health` describes better."""
+        impaired = (one for one in self._ledgers if one.health.is_impaired and belongs_to(one.network, finding))
+        return finding.code == "LEDGER-HEIGHT" and any(not ledger.explains_halt(finding) for ledger in impaired)
 
     def _is_outage_complaint(self, finding: Finding) -> bool:
         """In an outage, every node lacks the same blocks, and none of them is the cause for another."""
@@ -314,6 +340,8 @@ def _is_ruled_out(candidate: Finding, finding: Finding) -> bool:
         return finding.kind == "Ledger" or finding.code in CONNECTED
     if candidate.code == "ING-IGNORED":  # a gateway without the route still accepts connections, and answers with 404
         return is_unreached_backend(finding) or is_timed_out(finding)
+    if candidate.facts.claim == "no-leader" and finding.code == "NET-CLOSED":
+        return True  # the connection has not come as far as a node
     if candidate.code == "SVC-NOTRAFFIC":
         return not is_unreached_address(finding)
     if candidate.code == "POD-LOG" and finding.facts.check_code == "external-dns-error":
@@ -322,22 +350,10 @@ def _is_ruled_out(candidate: Finding, finding: Finding) -> bool:
     return is_own_pod and finding.code in {"SVC-NOEP", "SVC-SELECTOR"}  # a ready pod is an endpoint, whatever it logs
 
 
-def _list_causes_on_paths(needs: DependencyGraph, findings: dict[str, Finding]) -> set[str]:
-    """The ids of the root causes that have broken a link of a ledger."""
-
-    def find_root(finding: Finding) -> Finding:
-        return find_root(findings[finding.caused_by]) if finding.caused_by in findings else finding
-
-    standing = list(findings.values())
-    roots: list[Finding | None] = [find_root(finding) for finding in standing if finding.code in _OF_NETWORKS]
-    for ledger in (LedgerCauses(needs, network, findings, find_root) for network in needs.snapshot.networks):
-        roots += (ledger.find_link_cause(broken, standing) for broken in ledger.health.broken_links)
-    return {root.id for root in roots if root is not None}
-
-
 def order_findings(needs: DependencyGraph, findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
     """Yield each root cause, followed by its consequences."""
-    on_paths = _list_causes_on_paths(needs, findings_by_id)
+    standing = list(findings_by_id.values())
+    on_paths = [root.id for one in list_ledger_causes(needs, findings_by_id) for root in one.list_path_causes(standing)]
     under: dict[str | None, list[Finding]] = {}
     for finding in findings_by_id.values():
         parent = finding.caused_by if finding.caused_by in findings_by_id else None
@@ -346,11 +362,11 @@ def order_findings(needs: DependencyGraph, findings_by_id: dict[str, Finding]) -
     def weight(finding: Finding) -> int:
         return 1 + sum(weight(consequence) for consequence in under.get(finding.id, ()))
 
-    def rank_root(finding: Finding) -> tuple[int, bool, bool, int, int, str]:
-        """By severity. Then inaccessible clusters, broken links of a ledger and those with consequences are first."""
+    def rank_root(finding: Finding) -> tuple[int, int, bool, int, int, str]:
+        """In the order of the broken paths. The others follow by severity: first inaccessible clusters, then causes with consequences."""
+        position = on_paths.index(finding.id) if finding.id in on_paths else len(on_paths)
         depth, size = rank_as_cause(finding.code), weight(finding)
-        is_beside_paths, is_alone = depth > 0 and finding.id not in on_paths, depth > 0 and size == 1
-        return GRAVITY[finding.severity], is_beside_paths, is_alone, depth, -size, finding.id
+        return position, GRAVITY[finding.severity], depth > 0 and size == 1, depth, -size, finding.id
 
     def rank_consequence(finding: Finding) -> tuple[int, bool, int, str]:
         """By severity. Then an outage is first."""

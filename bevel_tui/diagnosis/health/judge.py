@@ -122,7 +122,7 @@ def _judge_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, 
 def _add_stopped_services(health: Health, refusals: Sequence[tuple[Service, Verdict]], judge: ServiceJudge) -> Health:
     first_service, first_verdict = refusals[0]
     culprits = {state.node: state for _, verdict in refusals for state in verdict.culprits}
-    is_unexplained = not culprits and judge.has_grown_rounds(first_service)
+    is_unexplained = not culprits and judge.has_connected_quorum(first_service)
     return replace(
         health,
         answer="no",
@@ -131,7 +131,8 @@ def _add_stopped_services(health: Health, refusals: Sequence[tuple[Service, Verd
         culprits=tuple(culprits.values()),
         lacks_consensus=any(service.kind == "consensus" for service, _ in refusals),
         strangers=judge.list_needed_strangers(first_service),
-        has_grown_rounds=is_unexplained,
+        has_connected_quorum=is_unexplained,
+        has_grown_rounds=is_unexplained and judge.has_regained_quorum(first_service),
         stuck_pools=judge.list_unshared_pools() if is_unexplained else (),
     )
 

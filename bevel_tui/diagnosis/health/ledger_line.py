@@ -16,7 +16,10 @@ _CODE = "ledger-not-everywhere"
 
 
 def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
-    """One line for each network. Its facts are ``answer`` (yes, no or unknown) and, if only some cannot send, ``not-from``."""
+    """One line for each network. Its facts are ``answer`` (yes, no or unknown) and, if only some cannot send, ``not-from``.
+
+    ``note`` is `Health.note`. ``impaired`` is set if the answer is unknown, although a fault is certain.
+    """
     return [_write_line(snapshot, network) for network in snapshot.networks]
 
 
@@ -25,7 +28,12 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     facts = {**total.facts, "answer": health.answer}
     if health.answer == "yes" and health.blocked:
         facts["not-from"] = " ".join(health.blocked)
-    line = total.model_copy(update={"summary": _write_summary(health, total), "facts": facts})
+    if health.note:
+        facts["note"] = health.note
+    if health.answer == "unknown" and health.has_certain_fault:
+        facts["impaired"] = "yes"
+    summary = "; ".join(filter(None, (_write_summary(health, total), health.note)))
+    line = total.model_copy(update={"summary": summary, "facts": facts})
     if health.needs_repair:
         return _mark_failed(line, health, network)
     has_evidence_against = any(broken.is_doubt for broken in health.broken_links)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from operator import itemgetter
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
@@ -26,6 +27,8 @@ Link = Literal[
 DISABLING = frozenset[Link]({"chaincode", "channel", "vote"})
 #: said of a node that answers at a forwarded port
 UNREACHED_POD = "answers, but its gateway cannot connect to it"
+#: transactions behind a nonce gap from which a note is due. A few arrive out of order all the time
+_NOTABLE_GAP = 10
 #: connections from the pods of one cluster to another cluster
 Direction = tuple[str, str]
 #: connections from the nodes of one organization to those of another
@@ -78,7 +81,8 @@ class Health:
     - `stuck_pools`: the nodes whose transactions get into no block, because a link that seems to work loses their messages.
     - `lacks_consensus`: one of the `stopped` services orders transactions.
     - `strangers`: voters outside the preset that may be what such a service lacks.
-    - `has_grown_rounds`: enough voters work and see each other, but they wait in different rounds.
+    - `has_connected_quorum`: the chain has stopped, although enough validators respond and are connected.
+    - `has_grown_rounds`: the validators had lost their quorum. Enough are back and connected, but in different rounds.
     - `is_asking`: the answer is only unknown because running nodes have not been asked yet.
     - `is_changing`: it is unknown because a run holds the Lease.
     """
@@ -96,6 +100,7 @@ class Health:
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
     lacks_consensus: bool = False
     strangers: tuple[str, ...] = ()
+    has_connected_quorum: bool = False
     has_grown_rounds: bool = False
     is_asking: bool = False
     is_changing: bool = False
@@ -118,6 +123,30 @@ class Health:
     def is_split(self) -> bool:
         """Whether some nodes cannot connect to others."""
         return bool(self.cuts or self.unreached)
+
+    @property
+    def note(self) -> str:
+        """A clause about something that only affects single clients, and is no fault of the ledger. Usually empty."""
+        gapped, state = max(
+            ((one.gapped, state) for state in self.nodes for one in state.figures), key=itemgetter(0), default=(0, None)
+        )
+        if state is None or gapped < _NOTABLE_GAP or self.answer != "yes":
+            return ""
+        return f"{gapped} transactions at {state.node} are waiting for a missing nonce of their sender"
+
+    @property
+    def is_impaired(self) -> bool:
+        """Whether a path is broken, or may be. A node that is downloading the chain is not."""
+        has_broken_link = any(broken.link != "download" for broken in self.broken_links)
+        return bool(self.stopped or self.is_split or self.stuck_pools or has_broken_link)
+
+    @property
+    def has_certain_fault(self) -> bool:
+        """Whether something is broken for everybody. A check from this machine may only fail here, so it does not count."""
+        has_broken_node = any(
+            not one.is_doubt and one.check is None and one.link != "download" for one in self.broken_links
+        )
+        return bool(self.stopped or self.is_split or self.stuck_pools or has_broken_node)
 
     @property
     def needs_repair(self) -> bool:

@@ -86,12 +86,17 @@ class PathJudge:
         tolerated = self._shape.metrics.tolerated_lag if self._shape.metrics else None
         for figures in state.figures:
             lag = self._channels[figures.channel].find_lag(figures)
-            if lag and lag.is_stuck and state.settled <= figures.asked:
+            if lag and (lag.is_stuck or self._has_halted(state)) and state.settled <= figures.asked:
                 return BrokenLink("blocks", state, _describe_standstill(self._snapshot, state, lag.blocks))
             if lag and figures.peers and tolerated is not None and lag.blocks > tolerated:
                 reason = f"{state.node} is downloading the chain, and lacks {lag.blocks} blocks"
                 return BrokenLink("download", state, reason)
         return None
+
+    def _has_halted(self, state: NodeState) -> bool:
+        """Whether a check has waited in vain for the node's next block. One that downloads the chain gets blocks all the time."""
+        halted = (check for check in self._snapshot.checks if (check.code, check.status) == ("ledger-halted", "failed"))
+        return any(split_target(check.target)[0] in state.hosts for check in halted)
 
     def _find_failed_check(self, state: NodeState) -> BrokenLink | None:
         for check, endpoint in product(self._failures, list_client_endpoints(self._shape, state)):

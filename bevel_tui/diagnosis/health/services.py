@@ -32,6 +32,7 @@ from bevel_tui.diagnosis.health.partitions import (
 from bevel_tui.diagnosis.health.paths import list_other_ledgers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.reachability.ledger_judge import LATENESS
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -156,7 +157,7 @@ class ServiceJudge:
         known = {report.source.node for report in reports} | (self._ready - set(peers))
         return self._doubt(service, known, f"not all peers of channel {service.channel} see each other")
 
-    def has_grown_rounds(self, service: Service) -> bool:
+    def has_connected_quorum(self, service: Service) -> bool:
         """Whether a quorum of voters answers, sees each other and has the same blocks. Ask this about a chain that has stopped."""
         voters = [report for report in list_reports(self.list_states(service), "") if report.source.is_working]
         needed = service.quorum.needed + len(service.strangers)
@@ -165,6 +166,19 @@ class ServiceJudge:
         heights = [report.figures.height for report in voters if report.is_settled and count_seen([report]) >= needed]
         # a chain without any block has never had a quorum
         return len(heights) >= needed and len(set(heights)) == 1 and all(heights)
+
+    def has_regained_quorum(self, service: Service) -> bool:
+        """Whether too few voters were ready for a while after the last block. Ask this if `has_connected_quorum`.
+
+        Those that stayed have doubled their timeouts since. Voters that all started together are in the same round.
+        """
+        starts = sorted(state.ready_since for state in self.list_states(service) if state.is_working)
+        readings = (report.figures for report in self._list_witnesses(service))
+        block_times = [one.asked - one.block_age for one in readings if one.block_age is not None]
+        if not block_times or len(starts) < service.quorum.needed:
+            return False
+        lost_at = max(*block_times, starts[0])
+        return starts[max(service.quorum.needed, 1) - 1] - lost_at > LATENESS
 
     def list_unshared_pools(self) -> tuple[NodeState, ...]:
         """The nodes whose pools have far more transactions than those of another cluster, although they are connected.

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from bevel_tui.diagnosis.knowledge.advice import Advice, compose_advice, list_placeholders
 from bevel_tui.diagnosis.knowledge.files import expand_pattern, read_file
-from bevel_tui.records.findings import Severity
+from bevel_tui.records.findings import LogClaim, Severity
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.log_pattern import LogPattern
@@ -57,6 +57,8 @@ class Entry:
     also: str = ""
     over: str = ""
     times: int = 1
+    #: logs of running containers: the finding is dropped if a measurement contradicts this
+    claim: LogClaim | None = None
     #: the problem is reported once for all pods of a namespace
     is_shared: bool = False
     #: set by the loader and the platforms, not in a file

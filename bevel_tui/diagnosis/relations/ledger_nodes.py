@@ -104,6 +104,16 @@ class NodeState:
         return self.state == "down" and {answer.state for answer in self.answers} == {"answers"}
 
     @property
+    def has_any_answer(self) -> bool:
+        """Whether something in its pod has responded, which shows that its machine is running."""
+        return any(answer.state == "answers" for answer in self.answers)
+
+    @property
+    def is_unreachable(self) -> bool:
+        """Whether the API server could not connect to its machine."""
+        return any(answer.is_unreachable for answer in self.answers)
+
+    @property
     def silent_programs(self) -> tuple[str, ...]:
         """The names of the programs that hang."""
         return tuple(answer.program for answer in self.answers if answer.state == "silent")
@@ -253,11 +263,21 @@ def index_pods(cluster: ClusterSnapshot) -> dict[str, list[Pod]]:
     return pods
 
 
+def list_node_pods(cluster: ClusterSnapshot, state: NodeState) -> list[Pod]:
+    """All pods of a node that have not ended, whether they are ready or not."""
+    return [pod for key in state.workloads for pod in index_pods(cluster).get(key, ()) if not pod.has_ended]
+
+
+def is_on_dead_machine(cluster: ClusterSnapshot, pod: Pod) -> bool:
+    """Whether a pod's kubelet has stopped reporting. The Lease shows that long before the Node's condition does."""
+    name = pod.pod_spec.node_name
+    host, measured = cluster.find("Node", None, name), cluster.measurements.machines.get(name)
+    return bool(measured and measured.is_dead) or (host is not None and host.condition("Ready").status == "Unknown")
+
+
 def _is_serving(cluster: ClusterSnapshot, pod: Pod) -> bool:
-    """The kubelet of a lost Kubernetes node cannot take back the readiness of its pods."""
-    host = cluster.find("Node", None, pod.pod_spec.node_name)
-    is_lost = host is not None and host.condition("Ready").status == "Unknown"
-    return pod.is_ready and not pod.is_being_deleted and not is_lost
+    """The kubelet of a dead machine cannot take back the readiness of its pods."""
+    return pod.is_ready and not pod.is_being_deleted and not is_on_dead_machine(cluster, pod)
 
 
 def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]:

@@ -53,8 +53,11 @@ _CHECK_FULL_DISK = (
     "The container is exiting without an error, as some ledger nodes do when their disk is full. If its volume has no free space, "
     "expand the claim, and delete the pod. Otherwise, check that its command keeps running in the foreground."
 )
+_UNAVAILABLE_LOG = (
+    "The container's log could not be read, which is normal for a moment during a restart. Try again in a few seconds."
+)
 _TRACE_SCRIPT = (
-    "No log output is available. If the log is empty, run the container's start script with sh -x to find the command that fails. "
+    "The container's log is empty. Run its start script with sh -x to find the command that fails. "
     "Scripts often fail when they change files from a ConfigMap or Secret, which are read-only."
 )
 _UNHEALTHY_ANSWER = LazyRegex(r"\s5\d\d\b|\bnot (?:ready|live|healthy)\b")
@@ -129,7 +132,9 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     lines, warning, count = select_error_lines(log), find_unusual_warning(snapshot, pod), count_failures(container)
     reason, remedy = _explain_crash(exit_code, lines, warning)
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.restarts else "")
-    if not (exit_code or lines or warning):  # Besu does so [besu: RocksDBTransaction, System.exit(0)]
+    if not reason and f"{pod.namespace}/{pod.name}/{container.name}" not in snapshot.logs:
+        remedy = _UNAVAILABLE_LOG
+    elif not (exit_code or lines or warning):  # Besu does so [besu: RocksDBTransaction, System.exit(0)]
         remedy, arguments = _CHECK_FULL_DISK, f"delete pod {pod.name}"
     elif not log and not reason:
         remedy = _TRACE_SCRIPT
@@ -165,7 +170,7 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
     limit = _find_memory_limit(pod, container)
     reason = "it exceeded its memory limit"
     remedy = (
-        f"Raise the memory limit: set {_name_memory_field(pod, container)} in the preset, then deploy again. "
+        f"Raise the memory limit: set {name_limit_field(pod, container, 'memory')} in the preset, then deploy again. "
         "A limit that you set with kubectl lasts only until the next upgrade of the release."
     )
     arguments = _more_memory(snapshot, pod, container)
@@ -225,10 +230,10 @@ def _find_memory_limit(pod: Pod, container: str) -> str:
     return find_container(pod, container).text("resources", "limits", "memory")
 
 
-def _name_memory_field(pod: Pod, container: str) -> str:
-    """The preset's field for a container's memory limit. Pods with the old defaults have no label for their role."""
+def name_limit_field(pod: Pod, container: str, resource: str) -> str:
+    """The preset's field for a container's ``cpu`` or ``memory`` limit. Pods with the old defaults have no label for their role."""
     role = pod.labels.get(NODE_ROLE) or ("job" if "job-name" in pod.labels else "")
-    field = f"{RESOURCE_FIELDS[find_purpose(pod.pod_spec, container)]}.limits.memory"
+    field = f"{RESOURCE_FIELDS[find_purpose(pod.pod_spec, container)]}.limits.{resource}"
     return f"`pods.roles.{role}.{field}`" if role else f"`{field}` for the node's role under `pods.roles`"
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import chain
 
 from bevel_tui.diagnosis.finding import ClusterItem, bevel_tui_command, kubectl
@@ -29,16 +29,21 @@ HUNG, PARTITION, ROUNDS, OUTAGE = "POD-HUNG", "NET-PARTITION", "LEDGER-ROUNDS", 
 _QUOTED = 8
 _TIMEOUTS = frozenset({"protocol-timeout", "tls-timeout"})
 _TEST = "This command tests each name, connection and TLS handshake from a pod:"
-_LARGE_PACKETS = (
-    "whether the way between the clusters drops large packets: compare the MTU of the pods with that of tunnels, "
-    "VPNs and load balancers, and allow ICMP"
+CHECK_MTU = (
+    "Connections open but larger exchanges hang, which is typical of an MTU problem. Compare the MTU of the pod network "
+    "with that of tunnels, VPNs and load balancers, and allow ICMP."
 )
 _DROPPED_PACKETS = (
     "Check what can drop packets between the gateway's pods and this pod: policies of the network plugin, the firewalls of "
     "the Kubernetes nodes, and a service mesh. Also check the ports of the route and of the Service."
 )
-_RESTART = "Check whether the pod lacks processor time or memory. If it does not, restart the pod. Its volumes stay."
-_OVERLOAD = "Check whether a client overloads the node, and whether the pod lacks processor time or memory."
+_RESTART = "Unless the pod is short of CPU or memory, restart it. Its volumes are kept."
+_OVERLOAD = "Check whether a client is overloading the node, and whether the pod is short of CPU or memory."
+_CONNECTED_STALL = (
+    "Check the load and the disks of the validators' machines, and read the validators' logs. The chain resumes by itself "
+    "once the cause is gone, although that can take as long as the stall has lasted."
+)
+_NAMES_NODE = Facts(names_node=True)
 _STRANGERS = (
     "Somebody has added these voters. Ask their owner to start them: without a quorum, no vote can remove them."
 )
@@ -101,7 +106,9 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield _report_link(snapshot, network, health, broken)
         elif check is not None and _is_cut_from_gateway(snapshot, state, check.code):
             clause, evidence = f"Node {state.node} {UNREACHED_POD}.", [f"{check.target}: {check.summary}"]
-            yield _locate_pod(state).report("NET-ANSWER", clause, _DROPPED_PACKETS, evidence=evidence)
+            yield _locate_pod(state).report(
+                "NET-ANSWER", clause, _DROPPED_PACKETS, evidence=evidence, facts=_NAMES_NODE
+            )
 
 
 def _locate_pod(state: NodeState) -> ClusterItem:
@@ -123,8 +130,10 @@ def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[Finding]:
         timeouts = (check for check in snapshot.checks if check.code in _TIMEOUTS)
         evidence = [f"{one.target}: {one.summary}" for one in timeouts if split_target(one.target)[0] in state.hosts]
     if evidence:
-        programs, facts = state.silent_programs or [state.node.role], Facts(is_guess=not state.silent_programs)
-        cause = f"The program ({join_names(programs)}) is running, but does not answer."
+        facts = Facts(is_guess=not state.silent_programs, names_node=True)
+        cause = f"{state.node} is running but not responding."
+        if helpers := [name for name in state.silent_programs if name != state.node.role]:
+            cause = f"{join_names(helpers)} in the pod of {state.node} is running but not responding."
         command = _locate_pod(state).kubectl("delete")
         yield _locate_pod(state).report(HUNG, cause, _RESTART, command=command, evidence=evidence, facts=facts)
 
@@ -137,7 +146,9 @@ def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
     if complaints:
         message = quote(extract_message(complaints[-1]))
         cause, remedy = f"{cause} It reports: {message}", find_remedy(message)
-    return _locate_pod(state).report("POD-PROBE", cause, remedy or _OVERLOAD, command=command, evidence=complaints)
+    return _locate_pod(state).report(
+        "POD-PROBE", cause, remedy or _OVERLOAD, command=command, evidence=complaints, facts=_NAMES_NODE
+    )
 
 
 def is_unreached_pod(finding: Finding) -> bool:
@@ -163,6 +174,8 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
         remedy, words = _STEP_REMEDIES.get(broken.step, (remedy, words))
     elif broken.link == "channel" and state.find_figures(broken.channels[0]):  # it still has its last figures
         remedy, words = _REMOVED, ""
+    elif broken.link == "blocks" and _is_connected_across_clusters(health, state):
+        remedy = f"{CHECK_MTU} {_TEST}"
     if others := [link.state for link in health.list_alike(broken)[1:]]:
         clause += f", and at {name_nodes(others)}"
     if error := _find_request_error(snapshot, broken):
@@ -173,6 +186,12 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     if broken.link == "blocks" and state.node.organization in health.blocked:
         return finding.model_copy(update={"severity": "error"})
     return finding.model_copy(update={"severity": "warning"}) if broken.is_doubt else finding
+
+
+def _is_connected_across_clusters(health: Health, state: NodeState) -> bool:
+    """Whether a node has more peers than its own cluster has nodes. Keepalives are small, and blocks are not."""
+    neighbours = [one for one in health.nodes if one.cluster == state.cluster and one.figures and one is not state]
+    return any((figures.peers or 0) > len(neighbours) for figures in state.figures)
 
 
 def _find_request_error(snapshot: Snapshot, broken: BrokenLink) -> str:
@@ -203,10 +222,12 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
         if stage in _STAGES:
             code, verb, remedy, command = _STAGES[stage]
             cause = f"Node {state.node} {verb} a peer of {answer.partner}."
-            yield _locate_pod(state).report(code, cause, remedy, command=command, evidence=[answer.detail])
+            yield _locate_pod(state).report(
+                code, cause, remedy, command=command, evidence=[answer.detail], facts=_NAMES_NODE
+            )
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sources[state.cluster])
-    remedy = _advise_on_partition(nodes, has_failed_connection="connection" in failures)
+    remedy = _advise_on_partition(nodes, failed_stages=failures.keys())
     clause, command = _describe_partition(health), bevel_tui_command(network.name, "check")
     yield _report_at(place, PARTITION, network.name, clause, remedy, command, _quote_figures(nodes))
 
@@ -221,13 +242,17 @@ def _describe_partition(health: Health) -> str:
     return f"{describe_split(health)}, so {join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
 
 
-def _advise_on_partition(nodes: Sequence[NodeState], *, has_failed_connection: bool) -> str:
+def _advise_on_partition(nodes: Sequence[NodeState], *, failed_stages: Container[str]) -> str:
     ports = ", ".join(map(str, sorted({endpoint.port for state in nodes for endpoint in state.endpoints} - {80})))
     remedy = f"The pods of each cluster must reach the gateway of the other{f' (TCP {ports})' if ports else ''}."
-    if has_failed_connection:
+    if "connection" in failed_stages:
         remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
+    elif "answer" in failed_stages:
+        remedy += (
+            " If connections open but requests hang, compare the MTU of the pod network with that of tunnels and VPNs."
+        )
     if any(state.node.role == "validator" for state in nodes):
-        remedy += " If they do, restart the nodes, which then dial each other again."
+        remedy += " If they do, restart one node that has lost its peers, so that it dials them again."
     if unseen := sorted({state.node.organization for state in nodes if state.state == "unseen"}):
         remedy += f" Ask whether the nodes of {', '.join(unseen)} are running."
     return f"{remedy} {_TEST}"
@@ -242,14 +267,14 @@ def _report_lost_packets(network: NetworkFacts, health: Health) -> Finding:
         )
         evidence = [f"{s.node} has {one.waiting} transactions in its pool" for s in health.nodes for one in s.figures]
     evidence += _quote_figures(health.nodes)
-    remedy, command = f"Check {_LARGE_PACKETS}. {_TEST}", bevel_tui_command(network.name, "check")
+    remedy, command = f"{CHECK_MTU} {_TEST}", bevel_tui_command(network.name, "check")
     return _report_at(health.stuck_pools[0], PARTITION, network.name, clause, remedy, command, evidence)
 
 
 def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
     voters = [state for state in health.nodes if state.node.role == "validator"]
     place = next(state for state in voters if state.figures)
-    clause = "The validators see each other, but make no blocks: their round timeouts have grown"
+    clause = "The validators have regained their quorum, but their round timeouts grew during the outage"
     command = bevel_tui_command(network.name)
     return _report_at(place, ROUNDS, network.name, clause, _advise_on_rounds(voters), command, _quote_figures(voters))
 
@@ -258,28 +283,29 @@ def _advise_on_rounds(voters: Sequence[NodeState]) -> str:
     remedy = "Restart all validators at the same time, which resets their timeouts."
     if foreign := sorted({state.node.organization for state in voters if not state.node.managed}):
         remedy += f" Ask the operators of {join_names(foreign, most=3)} to restart theirs, too."
-    if len({state.cluster for state in voters}) > 1 and any(one.waiting for state in voters for one in state.figures):
-        remedy = f"Unless the validators were stopped or separated, check {_LARGE_PACKETS}. Otherwise: {remedy}"
     return f"{remedy} A deployment does that:"
 
 
 def _report_outage(network: NetworkFacts, health: Health) -> Finding:
     reporting = [state for state in health.nodes if state.figures]
+    reporting.sort(key=lambda state: state.node.role != "validator")
     place = (health.culprits or reporting or health.nodes)[0] if health.stopped else health.broken_links[0].state
-    remedy, command = _advise_on_outage(network, health)
+    remedy, command = _advise_on_outage(network, health, place)
     evidence = [f"stopped: {name}" for name in health.stopped]
     finding = _report_at(place, OUTAGE, network.name, f"No transactions: {health.reason}", remedy, command, evidence)
     blames = tuple(f"@{s.cluster}/{key}" for s in health.culprits if s.state == "down" for key in s.workloads)
     return finding.model_copy(update={"blames": blames})
 
 
-def _advise_on_outage(network: NetworkFacts, health: Health) -> tuple[str, str | None]:
+def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -> tuple[str, str | None]:
     if health.culprits:
         return "Get these nodes running again. Their events and logs show why they are not.", None
     if health.strangers and health.has_grown_rounds:
         return f"{_STRANGERS} If they run, restart all validators together:", bevel_tui_command(network.name)
     if health.strangers:
         return _STRANGERS, None
+    if health.has_connected_quorum:
+        return _CONNECTED_STALL, kubectl(place.node.namespace, f"logs {place.pod} --all-containers --tail=50")
     return f"Check whether the nodes can reach each other. {_TEST}", bevel_tui_command(network.name, "check")
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from fnmatch import fnmatch
 from functools import partial
 
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, may_be_lost_behind_gateway, read_check_facts
@@ -26,12 +27,13 @@ from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import ANSWERS, has_newly_settled_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
+from bevel_tui.diagnosis.rules.outages import CHECK_MTU
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.reachability.ledger_judge import ChannelHealth, judge_channels, select_usual_ledger
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot
+from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 
 #: code by a check's id; `lb-address` is missing, because a rule for the Service reports it
 _CODES = {
@@ -95,6 +97,10 @@ _CHECK_BACKEND = (
     "If the response is slow, check the pod's load, or raise the route's timeout. "
     "If it is fast, check network policies and firewalls between the gateway and the pod."
 )
+_RESET_ROUNDS = (
+    "Only if you know that the validators had lost their quorum and are healthy again, restart them at the same time, "
+    "because each failed round has doubled their timeouts."
+)
 #: maximum number of failures that are quoted of a log without warnings
 _FAILURES = 3
 
@@ -119,7 +125,8 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
         policies = list(_report_blocking_policies(snapshot, finding, blocked_hosts[subject.cluster]))
         policy_keys = (f"NetworkPolicy/{policy.namespace}/{policy.name}" for policy in policies)
         yield from policies
-        yield finding.model_copy(update={"blames": (*finding.blames, *policy_keys)})
+        secret_keys = _list_expired_secrets(snapshot, results[0])
+        yield finding.model_copy(update={"blames": (*finding.blames, *policy_keys, *secret_keys)})
 
 
 def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
@@ -171,7 +178,17 @@ def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) ->
     if finding.code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, result):
         finding = extend_cause(finding, "Other addresses behind the gateway respond.")
         return replace_remedy(finding, _CHECK_BACKEND, kubectl(None, "get pods -A -o wide"))
+    if result.code == "tls-timeout":  # the certificate is the first large packet of a connection
+        return replace_remedy(finding, f"{CHECK_MTU} {finding.remedy}")
     return finding
+
+
+def _list_expired_secrets(snapshot: Snapshot, result: CheckResult) -> Iterator[str]:
+    """The objects with the expired certificate that a check was served."""
+    cluster, host = snapshot.cluster(result.cluster), split_target(result.target)[0]
+    for one in cluster.certificates if cluster is not None and result.code == "tls-expired" else ():
+        if one.not_after < snapshot.taken and any(fnmatch(host, name) for name in one.names):
+            yield object_key(one.kind, one.namespace, one.name)
 
 
 def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> bool:
@@ -215,8 +232,7 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
     if new_key := next(filter(_NEW_KEY.search, lines), None):
         return f"The node did not find its key at startup: {new_key}", KEEP_IDENTITY
     if late_round := next(filter(_LATE_ROUND.search, lines), None):
-        restart = "If all the validators are healthy, restart them at the same time, because each failed round has doubled their timeouts."
-        return f"The node reports: {late_round}", f"{check_remedy} {restart}"
+        return f"The node reports: {late_round}", f"{check_remedy} {_RESET_ROUNDS}"
     # a node that lacks votes keeps trying to reach a consensus
     is_other_wait = is_halted and not any(map(_CONSENSUS.search, lines))
     return f"The node's log ends with: {'; '.join(lines[-3:])}", UNKNOWN if is_other_wait else check_remedy

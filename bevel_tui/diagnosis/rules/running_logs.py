@@ -38,8 +38,9 @@ from bevel_tui.diagnosis.messages.main_error import (
     find_main_error,
     quote_details,
 )
-from bevel_tui.diagnosis.object_fields import age, find_service_pods, quote, read_logs
+from bevel_tui.diagnosis.object_fields import age, find_service_pods, quote, read_log, read_logs
 from bevel_tui.diagnosis.relations.rollouts import SETTLED, is_newly_ready, is_starting
+from bevel_tui.diagnosis.rules.failing_containers import has_failed_last_run
 from bevel_tui.diagnosis.rules.log_patterns import list_objects_behind
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.records.findings import Facts, Finding
@@ -98,7 +99,7 @@ _ReadLog = tuple[tuple[str, ...], _KnownLine | None]
 
 
 def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report the known problems in the logs of pods that are ready."""
+    """Report the known problems in the logs of pods that are ready, and of containers beside one that fails."""
     shared: dict[tuple[str, str | None], list[tuple[Pod, _KnownLine]]] = {}
     for pod, logs in _read_ready_pods(snapshot):
         for container, (_, known) in logs.items():
@@ -108,6 +109,18 @@ def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
                 yield _log_finding(snapshot, pod, known, f"Container {container} is running, but ")
     for reports in shared.values():
         yield _log_finding(snapshot, *reports[0], f"{', '.join(pod.name for pod, _ in reports[:4])}: ")
+    for pod, container in _list_neighbours_of_failures(snapshot):
+        _, known = _judge_log(snapshot, read_log(snapshot, pod, container))
+        if known and not known.entry.is_shared:
+            yield _log_finding(snapshot, pod, known, f"Container {container} is running, but ")
+
+
+def _list_neighbours_of_failures(snapshot: ClusterSnapshot) -> Iterator[tuple[Pod, str]]:
+    """A container often crashes because of another one in its pod, such as its database."""
+    for pod in snapshot.of("Pod") if snapshot.logs else ():
+        failing = [status.name for status in pod.statuses if has_failed_last_run(status) and not status.is_ready]
+        if failing and not pod.is_being_deleted:
+            yield from ((pod, status.name) for status in pod.statuses if status.running and status.name not in failing)
 
 
 def report_complaints(snapshot: ClusterSnapshot, past_lines: Container[tuple[str, str]]) -> Iterator[Finding]:
@@ -247,7 +260,12 @@ def _log_finding(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introdu
         evidence=(known.line,),
         blames=_list_blames(snapshot, pod, entry.code, placeholders["host"]),
         severity=entry.severity,
-        facts=Facts(quotation=quotation or quote(extract_message(known.line)), problem=problem, is_from_ready_pod=True),
+        facts=Facts(
+            quotation=quotation or quote(extract_message(known.line)),
+            problem=problem,
+            is_from_ready_pod=pod.is_ready,
+            claim=entry.claim,
+        ),
     )
     return extend_cause(finding, f"Its log shows: {quotation}") if quotation else finding
 

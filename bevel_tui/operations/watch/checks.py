@@ -19,6 +19,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.node_answers import NO_ANSWERS, NodeAnswers, ask_nodes, recount_requests
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.network.model import Network
@@ -143,7 +144,17 @@ async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: boo
         watching.voters.pop(network, None)
     watching.nodes[network] = nodes
     watching.touch()
+    if await _measure_broken_paths(watching, network):
+        snapshot = replace(snapshot, clusters=watching.now().clusters)
     return judge_health(snapshot, facts)
+
+
+async def _measure_broken_paths(watching: CheckedClusters, network: str) -> bool:
+    """Measure the pods on broken paths in a network's clusters. Return whether there are any."""
+    pods = list_all_path_pods(watching.now())
+    feeds = filter(None, (watching.cluster_of(network, cluster) for cluster in watching.names(network)))
+    await gather_or_stop(*(feed.measure([one for one in pods if one.cluster.cluster == feed.name]) for feed in feeds))
+    return bool(pods)
 
 
 async def _recount_requests(watching: CheckedClusters, network: str, health: Health) -> bool:
@@ -197,9 +208,10 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
             await asyncio.wait(checking)
             checking.append(asyncio.ensure_future(probe_once(watching, network, is_quick=True)))
         are_requests_well = await _recount_requests(watching, network.name, health)
-        # without a quorum no block will come, and the checks would wait for one
+        # the checks would wait for blocks that cannot come, or for a dead machine
+        is_explained = health.stopped or health.is_split or any(state.state == "down" for state in health.nodes)
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout_at(limit if health.culprits else None):
+            async with asyncio.timeout_at(limit if is_explained else None):
                 await checking[-1]
     has_failed_check = any(result.status == "failed" for result in watching.now().checks)
     return _has_current_nodes(health) and are_requests_well and not has_failed_check
@@ -207,8 +219,8 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
 
 def _needs_no_block(health: Health) -> bool:
     """Whether the nodes have told what a wait for a block would show. New checks of a hung node would cost another timeout."""
-    has_hung_node = any(state.silent_programs for state in health.nodes)
-    return _has_current_nodes(health) or (bool(health.culprits) and not has_hung_node)
+    has_hung_node = any(state.silent_programs or state.is_unreachable for state in health.nodes)
+    return _has_current_nodes(health) or (bool(health.culprits or health.is_split) and not has_hung_node)
 
 
 def _has_current_nodes(health: Health) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
@@ -15,6 +15,8 @@ from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.tasks import gather_or_stop
 
 AT_ONCE = 6
+#: seconds for one log. The API server waits much longer for the kubelet of a dead machine
+_TIMEOUT_SECONDS = 4.0
 #: number of lines for a crash in which Go prints the stacks of all goroutines
 _LONG_TAIL = 5000
 
@@ -48,28 +50,41 @@ def is_running(status: ContainerStatus) -> bool:
     return status.value("state", "running") is not None
 
 
-async def read_tail(client: KubeClient, request: LogRequest) -> tuple[str, ...]:
-    """Read the end of a failed container's log, including the error above a long stack dump."""
-    lines = await client.logs(*request.place, previous=request.is_previous, tail=TAIL)
+async def read_tail(client: KubeClient, request: LogRequest) -> tuple[str, ...] | None:
+    """Read the end of a failed container's log, including the error above a long stack dump. None if it is unavailable."""
+    lines = await client.find_logs(*request.place, previous=request.is_previous, tail=TAIL)
+    if lines is None:
+        return None
     if is_cut_stack_dump(lines):
         lines = await client.logs(*request.place, previous=request.is_previous, tail=_LONG_TAIL)
     return select_tail(lines)
 
 
 async def read_logs(
-    requests: Sequence[LogRequest], read: Callable[[LogRequest], Awaitable[tuple[str, ...]]]
+    requests: Sequence[LogRequest], read: Callable[[LogRequest], Awaitable[tuple[str, ...] | None]]
 ) -> dict[str, tuple[str, ...]]:
-    """Read a few logs at a time, and return them by their keys. One that cannot be read is empty: it is optional evidence."""
+    """Read a few logs at a time, and return them by their keys. Those that are unavailable are left out.
+
+    After a timeout, the other logs on that machine are skipped.
+    """
     limit = asyncio.Semaphore(AT_ONCE)
+    logs: dict[str, tuple[str, ...]] = {}
+    silent_machines: set[str] = set()
 
-    async def read_one(request: LogRequest) -> tuple[str, tuple[str, ...]]:
-        try:
-            async with limit:
-                return request.key, await read(request)
-        except ApiError:
-            return request.key, ()
+    async def read_one(request: LogRequest) -> None:
+        machine = request.pod.pod_spec.node_name
+        async with limit:
+            try:
+                async with asyncio.timeout(_TIMEOUT_SECONDS):
+                    if machine not in silent_machines and (lines := await read(request)) is not None:
+                        logs[request.key] = lines
+            except TimeoutError:
+                silent_machines.add(machine)
+            except ApiError:
+                pass  # logs are optional evidence
 
-    return dict(await gather_or_stop(*map(read_one, requests)))
+    await gather_or_stop(*map(read_one, requests))
+    return {request.key: logs[request.key] for request in requests if request.key in logs}
 
 
 class ContainerLogs:
@@ -80,8 +95,7 @@ class ContainerLogs:
         #: uid, container, restart count, and state: running but not ready, ended, or restarted since
         self._read: set[tuple[str, str, int, str]] = set()
 
-    def _take_unread(self, pod: Pod) -> list[LogRequest]:
-        requests = []
+    def _list_unread(self, pod: Pod) -> Iterator[tuple[LogRequest, tuple[str, str, int, str]]]:
         for status in pod.all_statuses:
             if has_failed_last_run(status):
                 state = "ended" if status.terminated else "restarted"
@@ -89,22 +103,25 @@ class ContainerLogs:
                 state = "running"
             else:
                 continue
-            key = (pod.uid, status.name, status.restarts, state)
-            if key not in self._read:
-                self._read.add(key)
-                requests.append(LogRequest(pod, status.name, is_previous=state == "restarted"))
-        return requests
+            run = (pod.uid, status.name, status.restarts, state)
+            if run not in self._read:
+                yield LogRequest(pod, status.name, is_previous=state == "restarted", is_running=state == "running"), run
 
     async def read(self, client: KubeClient, pods: Iterable[Pod]) -> bool:
-        """Read the unread logs. Return True if there are new lines."""
+        """Read the unread logs, and those that were unavailable before. Return True if any could be read."""
+        unread = [pair for pod in pods for pair in self._list_unread(pod)]
+        runs = {request.key: run for request, run in unread}
 
-        async def keep_tail(request: LogRequest) -> tuple[str, ...]:
-            if lines := await read_tail(client, request):
-                self.lines[request.key] = lines  # at once, because a reading that is cut short is not repeated
+        async def keep_tail(request: LogRequest) -> tuple[str, ...] | None:
+            lines = await read_tail(client, request)
+            if not lines and not request.is_running:  # a restart since the pod was listed moves the log
+                lines = await read_tail(client, request._replace(is_previous=not request.is_previous)) or lines
+            if lines is not None:  # at once, because the caller may be cancelled
+                self._read.add(runs[request.key])
+                self.lines[request.key] = lines or self.lines.get(request.key, ())
             return lines
 
-        logs = await read_logs([request for pod in pods for request in self._take_unread(pod)], keep_tail)
-        return any(logs.values())
+        return bool(await read_logs([request for request, _ in unread], keep_tail))
 
 
 class RunningLogs:

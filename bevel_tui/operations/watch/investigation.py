@@ -82,7 +82,7 @@ async def investigate(
 ) -> Evidence:
     """Read the evidence for the findings of a cluster. `suspects` are running pods behind addresses or ledgers with a
     problem."""
-    reader = LogReader(client)
+    reader = LogReader(client, snapshot)
     evidence = Evidence(logs=await read_overdue_logs(reader, snapshot))
     related = await read_related_objects(client, snapshot, findings, suspects)
     waits = (

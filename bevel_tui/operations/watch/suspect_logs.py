@@ -11,6 +11,7 @@ from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmles
 from bevel_tui.diagnosis.messages.log_topics import Topic, select_program_lines
 from bevel_tui.diagnosis.messages.rejection_reasons import find_rejected_namespaces, select_rejections
 from bevel_tui.diagnosis.object_fields import has_ready_containers
+from bevel_tui.diagnosis.relations.ledger_nodes import is_on_dead_machine
 from bevel_tui.diagnosis.rules.failing_containers import has_failed_last_run
 from bevel_tui.diagnosis.rules.stalled_containers import find_overdue_containers, select_failing_loop
 from bevel_tui.operations.watch.container_logs import (
@@ -35,17 +36,20 @@ _REJECTIONS = 5
 class LogReader:
     """Reads each log once, for all who ask for it."""
 
-    def __init__(self, client: KubeClient) -> None:
+    def __init__(self, client: KubeClient, snapshot: ClusterSnapshot) -> None:
         self._client = client
+        self._snapshot = snapshot
         self._lines: dict[str, tuple[str, ...]] = {}
 
     async def read(self, requests: list[LogRequest]) -> dict[str, tuple[str, ...]]:
         """Return the lines for each request by its key. A log that cannot be read is empty."""
         new_requests = {request.key: request for request in requests if request.key not in self._lines}
-        self._lines |= await read_logs(list(new_requests.values()), self._fetch)
+        self._lines |= dict.fromkeys(new_requests, ())
+        readable = [one for one in new_requests.values() if not is_on_dead_machine(self._snapshot, one.pod)]
+        self._lines |= await read_logs(readable, self._fetch)
         return {request.key: self._lines[request.key] for request in requests}
 
-    async def _fetch(self, request: LogRequest) -> tuple[str, ...]:
+    async def _fetch(self, request: LogRequest) -> tuple[str, ...] | None:
         if request.is_running:
             return await self._client.logs(*request.place, tail=_LINES, since=_SINCE)
         return await read_tail(self._client, request)

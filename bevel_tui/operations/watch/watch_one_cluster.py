@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from itertools import starmap
 from typing import TypeVar
 
@@ -17,8 +17,11 @@ from bevel_tui.clusters.connect_clusters import simulation_of
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.clusters.kube.logins import time_limit
+from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.clusters.stop_pause_retry import limit_time
+from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
+from bevel_tui.diagnosis.relations.ledger_nodes import is_on_dead_machine
 from bevel_tui.diagnosis.rules.dependencies import ROUTES
 from bevel_tui.diagnosis.suspects import Suspects
 from bevel_tui.operations.watch import container_logs, release_and_vault_details
@@ -35,6 +38,7 @@ from bevel_tui.plan.running.release_records import SECRET_PREFIX
 from bevel_tui.plan.running.stored_records import StoredHistory, group_records
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME
+from bevel_tui.records.measurements import Measurements
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
 from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
 from bevel_tui.tasks import gather_or_stop, run_tasks
@@ -45,6 +49,8 @@ _FIRST, _LONGEST = 2.0, 30.0
 _PATIENCE = 12.0
 #: seconds between two measurements of the API's latency
 _SURVEY = 10.0
+#: seconds for which the measurements of a pod are current
+_MEASURED = 8.0
 #: parallel lists in a cluster. Each further one needs a TLS handshake, which costs more than most lists
 _LISTS_AT_ONCE = 8
 _SYSTEM = "kube-system"
@@ -105,6 +111,9 @@ class ClusterFeed:
         self._vaults: dict[str, VaultHealth] = {}
         self._changes: tuple[ChangedObject, ...] = ()
         self._evidence = Evidence()
+        self._measurements = Measurements()
+        self._measured_uids: set[str] = set()
+        self._measured_at = 0.0
         self._snapshot: ClusterSnapshot | None = None
         self._broken = asyncio.Event()
         self._refilter = asyncio.Event()
@@ -147,6 +156,7 @@ class ClusterFeed:
             tuple(sorted(self.namespaces or ())),
             self._changes,
             self.own_kubeconfig,
+            self._measurements,
         )
 
     def _log_lines(self) -> dict[str, tuple[str, ...]]:
@@ -196,9 +206,25 @@ class ClusterFeed:
         """Read more about the problems of the cluster. Raises no errors."""
         if self.client is None:
             return
-        evidence = await investigate(self.client, self.snapshot(aged=60.0), suspects.findings, suspects.pods)
+        await gather_or_stop(self._read_evidence(self.client, suspects), self.measure(suspects.path_pods))
+
+    async def _read_evidence(self, client: KubeClient, suspects: Suspects) -> None:
+        evidence = await investigate(client, self.snapshot(aged=60.0), suspects.findings, suspects.pods)
         if evidence != self._evidence:
             self._evidence = evidence
+            self._report_change()
+
+    async def measure(self, pods: Sequence[PathPod]) -> None:
+        """Put the measurements of these pods into the snapshot, unless it has current ones. Without pods, remove them."""
+        uids = {one.pod.uid for one in pods}
+        is_current = uids and uids <= self._measured_uids and time.monotonic() - self._measured_at < _MEASURED
+        if self.client is None or is_current:
+            return
+        measurements = await measure_pods(self.client, pods)
+        self._measured_uids = uids
+        self._measured_at = time.monotonic()
+        if measurements != self._measurements:
+            self._measurements = measurements
             self._report_change()
 
     def _report_change(self) -> None:
@@ -413,7 +439,7 @@ class ClusterFeed:
         while True:
             self._details.clear()
             snapshot = self.snapshot(aged=60.0)
-            pods = snapshot.of("Pod")
+            pods = [pod for pod in snapshot.of("Pod") if not is_on_dead_machine(snapshot, pod)]
             updated = await self._logs.read(client, pods)
             updated |= await self._running.read(client, pods)
             updated |= await self._read_helm_errors(client, snapshot)

@@ -58,7 +58,9 @@ def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
     if _HEIGHT not in numbers or _TIME not in numbers:
         return []
     node = replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])
-    return [replace(node, waiting=numbers.get(_WAITING), committed=numbers.get(_COMMITTED))]
+    # the layer "sparse" has the transactions behind a nonce gap [hyperledger/besu: layered/SparseTransactions.java]
+    gapped = sum(one.value for one in read_samples(page, _WAITING) if one.has_labels(layer="sparse"))
+    return [replace(node, waiting=numbers.get(_WAITING), committed=numbers.get(_COMMITTED), gapped=gapped)]
 
 
 def _read_requests(page: str) -> list[RequestCounts]:

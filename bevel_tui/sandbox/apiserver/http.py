@@ -76,6 +76,9 @@ class Handler:
             name=target.name or "",
         )
         self._cluster.access.check(user, attributes)
+        await self._cluster.kubelets.prepare(target)
+        if resource == "nodes/proxy":
+            return _json_response(self._cluster.kubelets.summarize(target.name or "", path))
         return await ResourceRequest(self._cluster, request, target, verb, user).answer()
 
     async def _answer_other_path(self, request: web.BaseRequest, path: str, user: User) -> web.StreamResponse:

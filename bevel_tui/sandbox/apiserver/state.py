@@ -17,6 +17,7 @@ from bevel_tui.sandbox.apiserver.crds import Definitions
 from bevel_tui.sandbox.apiserver.deletion import Lifecycle
 from bevel_tui.sandbox.apiserver.initial_objects import Bootstrap
 from bevel_tui.sandbox.apiserver.kinds import KindTable
+from bevel_tui.sandbox.apiserver.kubelets import Kubelets
 from bevel_tui.sandbox.apiserver.logs import LogStore
 from bevel_tui.sandbox.apiserver.rbac import AUTHENTICATED, MASTERS, AccessControl, User
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
@@ -44,6 +45,7 @@ class ClusterState:
         self.access = AccessControl(self.store)
         self.logs = LogStore()
         self.volumes = VolumeFiles()
+        self.kubelets = Kubelets(self.api)
         self.counts = Counts()
         self.faults: list[Fault] = []
         #: runs a command in a container (namespace, pod, container, command); None if no simulator runs containers

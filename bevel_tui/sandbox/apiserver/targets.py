@@ -32,7 +32,7 @@ def parse_path(path: str) -> RequestTarget | None:
     namespace = None
     if segments[0] == "namespaces" and len(segments) >= 3 and segments[2] not in {"status", "finalize"}:
         namespace, segments = segments[1], segments[2:]
-    if len(segments) > 3:
+    if len(segments) > 3 and (segments[0], segments[2]) != ("nodes", "proxy"):
         raise no_such_path()
     name = segments[1] if len(segments) > 1 else None
     return RequestTarget(group, version, segments[0], namespace, name, segments[2] if len(segments) > 2 else "")

@@ -10,6 +10,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
+from bevel_tui.sandbox.faults.machine_faults import MACHINE_SCRIPTS
 from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal, heal_in_turn, heal_with
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.workloads.fault import Fault
@@ -30,7 +31,9 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
     fault, target = parse_fault(text)
     if fault.trouble is not None:
         world.active_faults.strike(text, fault.trouble, target)
-        return heal_with(world.active_faults.heal, text)
+        heal = heal_with(world.active_faults.heal, text)
+        script = MACHINE_SCRIPTS.get(fault.script)
+        return heal_in_turn([heal, await script(world, servers, target)]) if script else heal
     if fault.script in {"partition", "one_way"} and fnmatch.filter(world.sites, target):
         clients = {name: site.client for name, site in world.sites.items()}
         switch = partial(set_firewall, clients, target, is_one_way=fault.script == "one_way")
@@ -42,8 +45,8 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
         if fault.script in SPACES and not slash:
             cluster, object_pattern = "*", target
         if fnmatch.fnmatch(name, cluster):
-            script = SPACES.get(fault.script) or SCRIPTS[fault.script]
-            healers.append(await script(site, servers.get(name), object_pattern or "*"))
+            change = SPACES.get(fault.script) or SCRIPTS[fault.script]
+            healers.append(await change(site, servers.get(name), object_pattern or "*"))
     if not healers:
         message = f"There is no cluster {cluster!r} for fault {fault.name}."
         raise BevelError(Code.USAGE, message, remedy=f"Use one of these: {', '.join(world.sites)}.")

@@ -12,6 +12,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.operations.watch import checks
 from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
@@ -79,7 +80,7 @@ async def test_late_answers_of_healthy_nodes_end_the_wait_for_blocks(monkeypatch
 
     async def ask_nodes(*_: object) -> Any:
         await is_waiting.wait()
-        return SimpleNamespace(nodes=(), answer="yes", reason="", culprits=())
+        return Health("yes")
 
     async def probe(*_: object, is_quick: bool) -> None:
         rounds.append(is_quick)

@@ -19,7 +19,7 @@ from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, 
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.events import FindingRaised, ResourceChanged
-from bevel_tui.records.findings import Finding, insert_context
+from bevel_tui.records.findings import Diagnosis, Finding, insert_context
 from bevel_tui.records.kubernetes.readiness import Readiness, has_readiness_rule, is_job_finishing, judge_readiness
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
@@ -207,15 +207,23 @@ class ReleaseWait:
         return self.logs.job_errors.findings(self.step.cluster, open_jobs, missing_products)
 
     def _diagnose(self, snapshot: ClusterSnapshot, *, hooks: bool) -> Iterable[Finding]:
-        """Yield the findings about this release, and errors of the releases that it needs, because it waits for them."""
-        from bevel_tui.diagnosis.rules.all_rules import apply_rules  # a run without changes needs no rules
+        """Yield the findings that keep this release waiting, each after its causes."""
+        from bevel_tui.diagnosis.diagnose import diagnose_objects  # a run without changes needs no rules
 
+        diagnosis = Diagnosis(findings=diagnose_objects(snapshot, self.ctx.pending(self.step.cluster)))
+        own = {finding.id: finding for finding in self._select_own(snapshot, diagnosis.findings, hooks=hooks)}
+        chains = {one.id: one for finding in own.values() for one in reversed(diagnosis.chain(finding))}
+        for key, finding in chains.items():
+            # a cause outside the release does not end the wait
+            yield self._derive_remedy(snapshot, own.get(key) or finding.model_copy(update={"terminal": False}))
+
+    def _select_own(self, snapshot: ClusterSnapshot, findings: Sequence[Finding], *, hooks: bool) -> Iterator[Finding]:
+        """Yield the findings about this release, and errors of the releases that it needs, because it waits for them."""
         now = asyncio.get_running_loop().time()
         own_workloads = self.objects.own_workloads(hooks=hooks)
         needed_workloads = self.objects.needed_workloads(partly=now - self._state_changed_at > _STUCK_AFTER)
         outdated_pods = find_outdated_pods(snapshot.of("StatefulSet"), snapshot.of("Pod"))
-        all_findings = apply_rules(snapshot, self.ctx.pending(self.step.cluster))
-        for finding in self._old_findings.judge(snapshot, all_findings, now):
+        for finding in self._old_findings.judge(snapshot, findings, now):
             obj = snapshot.find(finding.kind, finding.namespace, finding.name)
             if obj is None or (finding.kind == "Pod" and obj.uid in outdated_pods):
                 continue
@@ -225,7 +233,7 @@ class ReleaseWait:
             is_old = obj.uid in self.objects.history and (hooks or not obj.owner)
             is_own = workload in own_workloads and not is_old
             if is_own or (workload in needed_workloads and finding.severity == "error"):
-                yield self._derive_remedy(snapshot, finding)
+                yield finding
 
     def _derive_remedy(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
         """Return the finding with the remedy that `diagnose` gives, as far as the watched objects tell it."""

@@ -128,14 +128,14 @@ async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     Some charts give their nodes no readiness probe. Their releases are complete as soon as the program starts, and an error
     that ends it later only shows as an address without an answer.
     """
-    from bevel_tui.diagnosis.rules.all_rules import apply_rules  # a run whose checks pass needs no rules
+    from bevel_tui.diagnosis.diagnose import diagnose_objects  # a run whose checks pass needs no rules
 
     own, access = _list_checked_objects(ctx, step), ctx.access(step)
     namespaces = sorted({namespace for namespace, _, _ in own})
     object_caches = [ctx.tools.watcher.object_cache(step.cluster, access.client, namespace) for namespace in namespaces]
     await gather_or_stop(*(object_cache.follow(("Pod", "ReplicaSet", "Event")) for object_cache in object_caches))
     snapshot = ctx.tools.watcher.snapshot(step.cluster, object_caches, ctx.failure_logs.get(step.cluster, {}))
-    for finding in apply_rules(snapshot, ctx.pending(step.cluster)):
+    for finding in diagnose_objects(snapshot, ctx.pending(step.cluster)):
         pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
         if pod and finding.severity == "error" and (pod.namespace, *workload_of(snapshot, pod, "Pod")) in own:
             ctx.emit(FindingRaised(step=step.id, finding=insert_context(finding, access.context)))

@@ -25,7 +25,7 @@ from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.operations.deploy.dns.addresses import find_gateway_step
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
-from bevel_tui.operations.deploy.probe.ledger_verdict import judge_ledger
+from bevel_tui.operations.deploy.probe.ledger_verdict import find_first_cause, judge_ledger
 from bevel_tui.operations.deploy.run.check_barriers import CheckProgress, CheckRounds
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -34,7 +34,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running import stored_records
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import CheckDone
+from bevel_tui.records.events import CheckDone, FindingRaised
 from bevel_tui.records.steps import CheckStep, Step
 from bevel_tui.tasks import stop_tasks
 
@@ -215,7 +215,10 @@ async def _judge_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
     if total is None:
         return None
     results, retry = [*ctx.checks.results.list_results(), total], choose_retry_time(ctx.network)
-    return await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
+    line = await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
+    if line.status == "failed" and (cause := await find_first_cause(ctx.proposal, ctx.clusters, results)):
+        ctx.emit(FindingRaised(step=step.id, finding=cause))
+    return line
 
 
 async def _send_transactions(

@@ -1,4 +1,4 @@
-"""End the grown round timeouts of validators, which `Health` recognises by their state.
+"""Reset the round timeouts of validators that have regained their quorum. A stall without a known loss of quorum is left alone.
 
 Validators without a quorum double their timeout in each round. Those that return begin with the first round, so they
 meet the others only after longer than the outage has lasted. A restart of all validators resets the timers. The ledger
@@ -26,7 +26,7 @@ from bevel_tui.tasks import gather_all
 #: seconds between two readings
 _AGAIN = 2.0
 #: seconds for which restarted validators may make no block. The checks then report it
-_PATIENCE = 420.0
+_TIMEOUT_SECONDS = 420.0
 
 
 async def end_grown_rounds(ctx: RunContext, step: Step) -> None:
@@ -49,7 +49,7 @@ async def end_grown_rounds(ctx: RunContext, step: Step) -> None:
     async def has_blocks() -> bool:
         return (await read_health(ctx.proposal, ctx.clusters)).answer == "yes"
 
-    await wait_until(ctx, is_decided, _PATIENCE)
+    await wait_until(ctx, is_decided, _TIMEOUT_SECONDS)
     if health.has_grown_rounds:
         await restart_validators(ctx, step, validators, has_blocks)
 
@@ -83,7 +83,7 @@ async def restart_validators(
         ctx.emit(Notice(step=step.id, cluster=step.cluster, text=text))
         await gather_all(_delete_pods(describe_validator(ctx, node)) for node in validators)
         ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=("the validators to make a block",)))
-        await wait_until(ctx, has_blocks, _PATIENCE)
+        await wait_until(ctx, has_blocks, _TIMEOUT_SECONDS)
 
 
 async def _delete_pods(node: NodePods) -> None:

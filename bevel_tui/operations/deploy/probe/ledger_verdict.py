@@ -10,8 +10,10 @@ from dataclasses import replace
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.clusters.nodes.node_answers import ask_contracts, ask_nodes, recount_requests
 from bevel_tui.clusters.shared_connections import end_observation
+from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
@@ -20,6 +22,7 @@ from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters,
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.network_facts import describe_network
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
@@ -76,6 +79,18 @@ def _list_clients(clusters: Mapping[str, ConnectedCluster]) -> dict[str, Cluster
     return {name: access.client for name, access in clusters.items()}
 
 
+async def find_first_cause(
+    proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult]
+) -> Finding | None:
+    """The first cause of a broken path, as `diagnose` would give it for these `results`. For the run that holds the Lease."""
+    from bevel_tui.diagnosis.diagnose import diagnose  # a run whose checks pass needs no rules
+
+    snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=True)
+    if not judge_health(snapshot, snapshot.networks[0]).is_impaired:
+        return None
+    return next(iter(diagnose(snapshot).roots), None)
+
+
 async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health:
     """The health of the nodes, for the run that holds the Lease."""
     snapshot = await _read_snapshot(proposal, clusters, (), holds_lease=True)
@@ -91,11 +106,21 @@ async def _read_snapshot(
     reads = (_read_cluster(facts, access, holds_lease=holds_lease) for access in clusters.values())
     snapshot = Snapshot(time.time(), await gather_or_stop(*reads), (facts,), tuple(results))
     answers, figures = await recount_requests(snapshot, facts, clients, await ask_nodes(snapshot, facts, clients))
-    snapshot = replace(snapshot, answers=answers, ledgers=figures)
+    snapshot = await _add_measurements(replace(snapshot, answers=answers, ledgers=figures), clients)
     if past is None or not needs_listed_voters(judge_health(snapshot, facts)):
         return snapshot
     voters = await read_listed_voters(network, plan, past, clusters)
     return replace(snapshot, networks=(replace(facts, voters=voters),))
+
+
+async def _add_measurements(snapshot: Snapshot, clients: Mapping[str, ClusterClient]) -> Snapshot:
+    pods = list_all_path_pods(snapshot)
+
+    async def measure(cluster: ClusterSnapshot) -> ClusterSnapshot:
+        own_pods = [one for one in pods if one.cluster is cluster]
+        return replace(cluster, measurements=await measure_pods(clients[cluster.cluster], own_pods))
+
+    return replace(snapshot, clusters=await gather_or_stop(*map(measure, snapshot.clusters))) if pods else snapshot
 
 
 async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, holds_lease: bool) -> ClusterSnapshot:
@@ -107,7 +132,9 @@ async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, hold
     lists = await gather_or_stop(*(_list_objects(access.client, kind, *request) for kind, request in requests.items()))
     objects = {kind: several for kind, several in zip(requests, lists, strict=True) if several is not None}
     is_simulated = access.simulation is not None
-    return ClusterSnapshot(access.name, time.time(), objects, simulated=is_simulated, namespaces=tuple(namespaces))
+    return ClusterSnapshot(
+        access.name, time.time(), objects, context=access.context, simulated=is_simulated, namespaces=tuple(namespaces)
+    )
 
 
 def _list_node_namespaces(network: NetworkFacts, cluster: str) -> list[str]:

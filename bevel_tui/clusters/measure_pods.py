@@ -1,0 +1,137 @@
+"""Measure the CPU, memory, volumes and machines of a few pods, with whatever permissions the user has.
+
+The kubelet's summary has almost everything, but needs `nodes/proxy`. The metrics API and `df` fill its gaps. A request that is
+forbidden, fails or is slow leaves its values unmeasured.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Container, Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.clusters.kube.exec_streams import CommandFailed
+from bevel_tui.diagnosis.health.broken_path import PathPod
+from bevel_tui.diagnosis.object_fields import age, list_claim_names
+from bevel_tui.records.measurements import MachineState, Measurements, ResourceUsage, VolumeSpace
+from bevel_tui.records.objects import JsonView, KubeObject, Pod
+from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.text.quantities import number
+from bevel_tui.tasks import gather_all
+
+#: seconds for each of the two rounds of requests. The kubelet of a dead machine never responds
+_TIMEOUT_SECONDS = 2.5
+#: the most pods of a cluster that are measured
+_MAX_PODS = 24
+
+
+async def measure_pods(client: ClusterClient, path_pods: Sequence[PathPod]) -> Measurements:
+    """Measure pods of one cluster. Raises no errors, and sends no request if there are no pods."""
+    pods = [one.pod for one in path_pods if one.pod.pod_spec.node_name][:_MAX_PODS]
+    if not pods:
+        return Measurements()
+    responding = {one.pod.pod_spec.node_name for one in path_pods if one.state and one.state.has_any_answer}
+    reader = _MeasurementReader(client, path_pods[0].cluster, pods, responding)
+    machines = list(reader.machines)
+    await _run_optional([*map(reader.read_lease, machines), *map(reader.read_summary, machines)])
+    running = [pod for pod in pods if not reader.machines[pod.pod_spec.node_name].is_dead]
+    await _run_optional([*map(reader.read_metrics, running), *map(reader.read_free_space, running)])
+    return Measurements(reader.containers, reader.volumes, reader.machines)
+
+
+async def _run_optional(requests: Sequence[Awaitable[None]]) -> None:
+    async def run(request: Awaitable[None]) -> None:
+        with suppress(ApiError, TimeoutError, ValueError):
+            async with asyncio.timeout(_TIMEOUT_SECONDS):
+                await request
+
+    await gather_all(map(run, requests))
+
+
+class _MeasurementReader:
+    def __init__(
+        self, client: ClusterClient, cluster: ClusterSnapshot, pods: Sequence[Pod], responding: Container[str]
+    ) -> None:
+        self._client = client
+        self._cluster = cluster
+        self._pod_names = {(pod.namespace, pod.name) for pod in pods}
+        self.containers: dict[str, ResourceUsage] = {}
+        self.volumes: dict[str, VolumeSpace] = {}
+        names = (pod.pod_spec.node_name for pod in pods)
+        self.machines = {name: MachineState(has_responded=name in responding) for name in names}
+
+    async def read_lease(self, machine: str) -> None:
+        lease = KubeObject(
+            await self._client.get(ObjectRef("coordination.k8s.io/v1", "Lease", machine, "kube-node-lease"))
+        )
+        if renewed_at := lease.spec.time("renewTime"):
+            self.machines[machine] = replace(self.machines[machine], heartbeat_age=age(self._cluster, renewed_at))
+
+    async def read_summary(self, machine: str) -> None:
+        """[kubernetes: kubelet/pkg/apis/stats/v1alpha1/types.go]"""
+        summary = JsonView(await self._client.request("GET", f"/api/v1/nodes/{machine}/proxy/stats/summary"))
+        usage = _parse_usage(summary.part("node"))
+        self.machines[machine] = replace(self.machines[machine], has_responded=True, usage=usage)
+        for stats in summary.parts("pods"):
+            namespace, name = stats.text("podRef", "namespace"), stats.text("podRef", "name")
+            if (namespace, name) not in self._pod_names:
+                continue
+            for container in stats.parts("containers"):
+                self.containers[f"{namespace}/{name}/{container.text('name')}"] = _parse_usage(container)
+            for volume in stats.parts("volume"):
+                if (claim := volume.text("pvcRef", "name")) and volume.number("capacityBytes"):
+                    self.volumes[f"{namespace}/{claim}"] = _parse_volume(volume)
+
+    async def read_metrics(self, pod: Pod) -> None:
+        prefix = f"{pod.namespace}/{pod.name}/"
+        if any(key.startswith(prefix) for key in self.containers):
+            return
+        path = f"/apis/metrics.k8s.io/v1beta1/namespaces/{pod.namespace}/pods/{pod.name}"
+        for container in JsonView(await self._client.request("GET", path)).parts("containers"):
+            usage = container.mapping("usage")
+            self.containers[prefix + container.text("name")] = ResourceUsage(
+                number(usage.get("cpu")), number(usage.get("memory"))
+            )
+
+    async def read_free_space(self, pod: Pod) -> None:
+        """The kubelet does not measure host paths, on which the provisioners of small clusters put their volumes."""
+        namespace = str(pod.namespace)
+        if all(f"{namespace}/{claim}" in self.volumes for claim in list_claim_names(pod)):
+            return
+        # snapshots omit the mounts of ready pods
+        pod = Pod(await self._client.get(ObjectRef("v1", "Pod", pod.name, namespace)))
+        claims = {one.text("name"): one.text("persistentVolumeClaim", "claimName") for one in pod.pod_spec.volumes}
+        running = {status.name for status in pod.statuses if status.running}
+        for container in (one for one in pod.pod_spec.containers if one.name in running):
+            for mount in container.mounts:
+                claim = claims.get(mount.text("name"))
+                if claim and f"{namespace}/{claim}" not in self.volumes:
+                    with suppress(CommandFailed):  # the image has no df
+                        self.volumes[f"{namespace}/{claim}"] = await self._run_df(
+                            pod, container.name, mount.text("mountPath")
+                        )
+
+    async def _run_df(self, pod: Pod, container: str, path: str) -> VolumeSpace:
+        output = b""
+        async with self._client.exec(str(pod.namespace), pod.name, container, ["df", "-Pk", path]) as stream:
+            while piece := await stream.read():
+                output += piece
+        _, capacity, _, available, *_ = output.decode().strip().rpartition("\n")[2].split()
+        return VolumeSpace(int(capacity) * 1024, int(available) * 1024)
+
+
+def _parse_usage(stats: JsonView) -> ResourceUsage:
+    """The working set includes the page cache, which a database fills up to any limit. The resident set does not."""
+    nanocores = stats.value("cpu", "usageNanoCores")
+    memory = stats.value("memory", "rssBytes") or stats.value("memory", "workingSetBytes")
+    return ResourceUsage(None if nanocores is None else nanocores / 1e9, memory)
+
+
+def _parse_volume(stats: JsonView) -> VolumeSpace:
+    """Some file systems, such as Btrfs, report no inodes at all."""
+    has_free_inodes = bool(stats.number("inodesFree") or not stats.number("inodes"))
+    return VolumeSpace(stats.number("capacityBytes"), stats.number("availableBytes"), has_free_inodes)

@@ -1,0 +1,92 @@
+"""Complete the root causes on a broken path: name the ledger node, and say what was ruled out where nothing explains a link."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, is_symptom, list_ledger_causes
+from bevel_tui.diagnosis.finding import extend_cause, get_advice, name_node, replace_remedy
+from bevel_tui.diagnosis.health.broken_path import PathPod
+from bevel_tui.diagnosis.knowledge.advice import has_advice, load_advice
+from bevel_tui.diagnosis.remedies.resync_remedies import advise_on_corrupt_data
+from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
+from bevel_tui.diagnosis.rules.shortages import find_machine, is_machine_busy, list_limit_shares, list_volumes
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.enumerations import join_names
+
+#: the most unknown log messages that a finding quotes
+_QUOTED_LOGS = 4
+_CHECK_KUBE_PROXY = (
+    " The gateway's pods are ready, so also check that kube-proxy (or the network plugin that replaces it) is running on "
+    "their machines."
+)
+
+
+def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: Sequence[Finding]) -> list[Finding]:
+    """Return the findings in their order. A network's first unexplained link quotes the unknown logs among the `candidates`."""
+    by_id = {finding.id: finding for finding in findings}
+    for ledger in list_ledger_causes(DependencyGraph(snapshot), by_id):
+        logs = [log for log in candidates if ledger.is_unknown_log(log)]
+        for root in ledger.list_path_causes(findings):
+            explained = _add_node_facts(ledger, root)
+            if is_symptom(root):
+                explained = _quote_logs(_add_exclusions(ledger, explained), ledger, logs)
+                logs = []
+            by_id[root.id] = explained
+    return list(by_id.values())
+
+
+def _add_node_facts(ledger: LedgerCauses, root: Finding) -> Finding:
+    """Rules about pods know neither the name of the ledger node nor the state of the other nodes."""
+    path_pod = next((one for one in ledger.pods if one.item == locate_finding(root)), None)
+    if path_pod is None or path_pod.state is None:
+        return root
+    if has_advice(get_advice(root), load_advice("corrupt-database")):
+        root = replace_remedy(root, advise_on_corrupt_data(ledger.network, ledger.health, path_pod, path_pod.state))
+    return name_node(root, path_pod.name)
+
+
+def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
+    pods = [one for one in ledger.list_affected_pods(symptom) if one.pod.phase == "Running"]
+    if not pods:
+        return symptom
+    outcomes = dict(_examine_pods(pods))
+    ruled_out = [suspect for suspect, is_fine in outcomes.items() if is_fine]
+    unmeasured = [suspect for suspect, is_fine in outcomes.items() if is_fine is None]
+    states = [one.state for one in pods if one.state is not None]
+    if states and all(state.has_answered for state in states):
+        ruled_out.insert(0, "a crashed or hung node")
+    sentences = [f"Ruled out: {join_names(ruled_out)}."] if ruled_out else []
+    sentences += [f"Not measured: {join_names(unmeasured)}."] if unmeasured else []
+    gateways = [one.pod for one in pods if one.state is None]
+    if symptom.code == "NET-CLOSED" and gateways and all(pod.is_ready for pod in gateways):
+        symptom = replace_remedy(symptom, get_advice(symptom) + _CHECK_KUBE_PROXY)
+    return extend_cause(symptom, " ".join(sentences)) if sentences else symptom
+
+
+def _examine_pods(pods: Sequence[PathPod]) -> Iterator[tuple[str, bool | None]]:
+    """Yield each suspect with True if it is fine for all pods, False if it is not, and None if it was not measured."""
+    for resource, label in (("cpu", "CPU"), ("memory", "memory")):
+        shares = [share for one in pods for share in list_limit_shares(one, resource)]
+        outcomes = [None if share.share is None else not share.is_exhausted for share in shares]
+        if resource == "cpu":
+            outcomes += (not is_machine_busy(one) for one in pods)
+        yield label, _combine(outcomes) if shares else None
+    if volumes := [space for one in pods for space in list_volumes(one).values()]:
+        yield "disk space", _combine([None if space is None else not space.is_full for space in volumes])
+    machines = map(find_machine, pods)
+    yield "machine failure", _combine([None if one.heartbeat_age is None else not one.is_dead for one in machines])
+
+
+def _combine(outcomes: Sequence[bool | None]) -> bool | None:
+    if False in outcomes:
+        return False
+    return None if None in outcomes else True
+
+
+def _quote_logs(symptom: Finding, ledger: LedgerCauses, logs: Sequence[Finding]) -> Finding:
+    on_path = {one.item for one in ledger.pods}
+    nearest_first = sorted(logs, key=lambda log: locate_finding(log) not in on_path)
+    lines = (f"{log.name}: {log.evidence[-1]}" for log in nearest_first[:_QUOTED_LOGS])
+    return symptom.model_copy(update={"evidence": (*symptom.evidence, *lines)})

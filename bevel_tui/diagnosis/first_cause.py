@@ -1,0 +1,137 @@
+"""The first cause of a network and its place in the network, so that a view can draw the diagnosis."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Literal
+
+from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
+from bevel_tui.diagnosis.health.broken_path import list_path_nodes
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.model import Direction, Health
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
+from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+
+Part = Literal["nodes", "organization", "gateway", "name", "link", "cluster"]
+
+
+@dataclass(frozen=True, slots=True)
+class CauseLocation:
+    """Where a root cause is. `part` says what to mark, and `cluster` is the name in the snapshot.
+
+    - ``nodes``: the ledger nodes in `nodes`. If a machine is the cause, they are those that run on it.
+    - ``organization``: something of `organization` that is no ledger node, such as its CA.
+    - ``gateway``, ``name``: the cluster's gateway with its load balancer, or the DNS name `host`.
+    - ``link``: the connections (from, to) between clusters in `links`.
+    - ``cluster``: its API server, or something that all its pods share.
+
+    `affected` are the other nodes that suffer: those on a broken path, and those whose clients cannot send transactions.
+    """
+
+    finding: Finding
+    part: Part
+    cluster: str
+    organization: str = ""
+    nodes: tuple[LedgerNode, ...] = ()
+    host: str = ""
+    links: frozenset[Direction] = frozenset()
+    affected: tuple[LedgerNode, ...] = ()
+
+
+def locate_first_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts) -> CauseLocation | None:
+    """The location of the root cause that `status` and `diagnose` show first. None if the network has no finding."""
+    roots = (root for root in diagnosis.roots if belongs_to(network, root))
+    return next((locate_cause(snapshot, diagnosis, network, root) for root in roots), None)
+
+
+def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, root: Finding) -> CauseLocation:
+    """The location of any root cause of a network."""
+    health = judge_health(snapshot, network)
+    links = _list_links(health) if root.code == PARTITION else frozenset()
+    states = [] if links else _list_own_nodes(snapshot, diagnosis, health, root)
+    nodes = tuple(state.node for state in states)
+    organization = _find_organization(network, root, states)
+    part = "link" if links else _choose_part(network, root, has_nodes=bool(nodes), organization=organization)
+    suffering = (*list_path_nodes(health), *(one for one in health.nodes if one.node.organization in health.blocked))
+    if part != "nodes":
+        nodes = ()
+    return CauseLocation(
+        root,
+        part,
+        root.cluster,
+        organization if part in {"nodes", "organization"} else "",
+        nodes,
+        root.name if root.kind in {"Domain", "Host"} else "",
+        links,
+        tuple(dict.fromkeys(state.node for state in suffering if state.node not in nodes)),
+    )
+
+
+def _list_links(health: Health) -> frozenset[Direction]:
+    """Lost transactions show no direction, so both count."""
+    if health.cuts:
+        return health.cuts
+    clusters = {state.node.organization: state.cluster for state in health.nodes}
+    pairs = {(clusters[source], clusters.get(target, clusters[source])) for source, target in health.unreached}
+    for state in health.stuck_pools:
+        pairs.update(pair for other in clusters.values() for pair in ((state.cluster, other), (other, state.cluster)))
+    return frozenset((source, target) for source, target in pairs if source != target)
+
+
+def _choose_part(network: NetworkFacts, root: Finding, *, has_nodes: bool, organization: str) -> Part:
+    gateways = {one.gateway.partition("/")[0] for one in network.endpoints if one.cluster == root.cluster}
+    if root.kind == "Domain" or BY_CODE[root.code].group in {"names", "zones"}:
+        return "name"
+    if root.kind in {"Host", "IngressClass"} or (
+        root.namespace in gateways and not _find_organization(network, root, ())
+    ):
+        return "gateway"
+    if has_nodes:
+        return "nodes"
+    return "organization" if organization else "cluster"
+
+
+def _find_organization(network: NetworkFacts, root: Finding, states: Iterable[NodeState]) -> str:
+    names = {state.node.organization for state in states}
+    if not names and root.namespace:
+        place = (root.cluster, root.namespace)
+        names = {step.organization or "" for step in network.steps if (step.cluster, step.namespace) == place} - {""}
+    return names.pop() if len(names) == 1 else ""
+
+
+def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, root: Finding) -> list[NodeState]:
+    """The nodes that a root cause is about. For an object that only serves them, its nearest consequences tell."""
+    if root.code in {OUTAGE, ROUNDS, PARTITION}:
+        return list(health.culprits) or list_path_nodes(health)
+    if root.kind == "Cluster":
+        return []
+    findings = [root]
+    while findings:
+        states = [state for state in health.nodes if any(_is_about(snapshot, one, state) for one in findings)]
+        if states:
+            return states
+        findings = [consequence for finding in findings for consequence in diagnosis.consequences(finding)]
+    return []
+
+
+def _is_about(snapshot: Snapshot, finding: Finding, state: NodeState) -> bool:
+    cluster = snapshot.cluster(state.cluster)
+    if cluster is None or finding.cluster != state.cluster or finding.namespace not in {None, state.node.namespace}:
+        return False
+    pods = list_node_pods(cluster, state)
+    if finding.kind == "Node":
+        machines = {finding.name, *(key.removeprefix("Node//") for key in finding.blames)}
+        return any(pod.pod_spec.node_name in machines for pod in pods)
+    if finding.kind in {"Ledger", "Release"}:
+        return finding.name == state.node.release
+    if finding.kind == "Host":
+        return finding.name.partition(":")[0] in state.hosts
+    if finding.kind == "Service":
+        return finding.name in {state.node.release, *(endpoint.service_name for endpoint in state.endpoints)}
+    key = f"{finding.kind}/{finding.namespace}/{finding.name}"
+    return key in state.workloads or (finding.kind == "Pod" and any(pod.name == finding.name for pod in pods))

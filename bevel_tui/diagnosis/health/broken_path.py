@@ -1,0 +1,93 @@
+"""The nodes and pods on the broken path of a ledger, and the order in which a diagnosis looks at them.
+
+Only these pods are measured, and findings about them come before all others.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from bevel_tui.diagnosis.finding import ClusterItem, locate
+from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.model import BrokenLink, Health
+from bevel_tui.diagnosis.object_fields import find_service_pods, list_claim_names
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
+from bevel_tui.records.objects import Pod
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+
+_VOTERS = frozenset({"validator", "orderer"})
+
+
+class PathPod(NamedTuple):
+    """A pod on a broken path. `state` is its ledger node, or None for a gateway's pod."""
+
+    cluster: ClusterSnapshot
+    pod: Pod
+    state: NodeState | None
+
+    @property
+    def item(self) -> ClusterItem:
+        """The pod as the subject of findings."""
+        return locate(self.cluster, "Pod", self.pod)
+
+    @property
+    def name(self) -> str:
+        """The name of its ledger node, or of the gateway."""
+        return str(self.state.node) if self.state else f"the gateway in {self.cluster.cluster}"
+
+    def list_items(self) -> Iterator[ClusterItem]:
+        """The pod, its volumes and its machine."""
+        yield self.item
+        for claim in list_claim_names(self.pod):
+            yield self.item._replace(kind="PersistentVolumeClaim", name=claim)
+        yield ClusterItem(self.cluster.cluster, "Node", "", self.pod.pod_spec.node_name)
+
+
+def sort_links(health: Health) -> list[BrokenLink]:
+    """The broken links by their effect: first those that stop the ledger, then those that block an organization."""
+
+    def rank(broken: BrokenLink) -> tuple[bool, bool, bool]:
+        is_blocking = broken.state.node.organization in health.blocked
+        return broken.state not in health.culprits, broken.is_doubt, not is_blocking
+
+    return sorted((broken for broken in health.broken_links if broken.link != "download"), key=rank)
+
+
+def list_path_nodes(health: Health) -> list[NodeState]:
+    """The nodes at the ends of the broken links. If the ledger has stopped without a failed node, all voters count."""
+    states = [*health.culprits]
+    if health.stopped and not health.culprits:
+        states += (state for state in health.nodes if state.node.role in _VOTERS)
+    for broken in sort_links(health):
+        states += (broken.state, *broken.far_ends)
+    separated = {name for pair in (*health.cuts, *health.unreached) for name in pair}
+    states += (state for state in health.nodes if {state.cluster, state.node.organization} & separated)
+    states += health.stuck_pools
+    states += (state for state in health.nodes if state.is_unreachable)
+    return list({state.node: state for state in states}.values())
+
+
+def list_path_pods(snapshot: Snapshot, health: Health) -> list[PathPod]:
+    """The pods of `list_path_nodes`, then those of the gateways at which checks have failed. Empty for a healthy ledger."""
+    pods: list[PathPod] = []
+    for state in list_path_nodes(health):
+        if cluster := snapshot.cluster(state.cluster):
+            pods += (PathPod(cluster, pod, state) for pod in list_node_pods(cluster, state))
+    return [*pods, *_list_gateway_pods(snapshot, health.broken_links)]
+
+
+def list_all_path_pods(snapshot: Snapshot) -> list[PathPod]:
+    """The pods on the broken paths of all networks."""
+    healths = (judge_health(snapshot, network) for network in snapshot.networks)
+    return [pod for health in healths for pod in list_path_pods(snapshot, health)]
+
+
+def _list_gateway_pods(snapshot: Snapshot, links: Sequence[BrokenLink]) -> Iterator[PathPod]:
+    states = (broken.state for broken in links if broken.link in {"load balancer", "gateway"})
+    gateways = {(one.cluster, one.gateway) for state in states for one in state.endpoints if one.gateway}
+    for cluster_name, gateway in sorted(gateways):
+        if cluster := snapshot.cluster(cluster_name):
+            namespace, _, name = gateway.partition("/")
+            pods = find_service_pods(cluster, cluster.find("Service", namespace, name))
+            yield from (PathPod(cluster, pod, None) for pod in pods)

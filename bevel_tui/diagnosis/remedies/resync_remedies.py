@@ -1,0 +1,50 @@
+"""The remedy for a ledger node with a corrupt database. It may only discard its data if another node has the ledger."""
+
+from __future__ import annotations
+
+from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl
+from bevel_tui.diagnosis.health.broken_path import PathPod
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.object_fields import list_claim_names
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.records.snapshot import NetworkFacts
+from bevel_tui.records.text.shell import in_context
+
+_KEEP_VOLUME = (
+    "Do not delete the volume, because bevel-tui has found no other node from which this one could safely sync the ledger. "
+    "Take a snapshot of the volume, then restore a backup that contains it."
+)
+_PRIVATE_DATA = "Private data that no other peer stores will be lost."
+
+
+def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: PathPod, state: NodeState) -> str:
+    """The steps to sync the node again, one on each line, or else a warning to keep its volume."""
+    claims, source = list_claim_names(path_pod.pod), _find_source(network, health, state)
+    if source is None or not claims:
+        return _KEEP_VOLUME
+    namespace = state.node.namespace
+    steps = [
+        kubectl(namespace, f"delete pvc {' '.join(claims)} --wait=false"),
+        kubectl(namespace, f"delete pod {path_pod.pod.name}"),
+    ]
+    introduction = f"Sync the ledger again from {source.node}. The node keeps its keys, which are not on its volumes."
+    if any(health.channels):  # a node without data has not joined its channels
+        steps.append(bevel_tui_command(network.name))
+    if state.node.role == "peer":
+        introduction += f" {_PRIVATE_DATA}"
+    lines = (f"{introduction} Take a snapshot of the volumes first if you can, then run:", *steps)
+    return in_context("\n".join(lines), path_pod.cluster.context or state.cluster)
+
+
+def _find_source(network: NetworkFacts, health: Health, state: NodeState) -> NodeState | None:
+    """A working node that has all channels of this one. A voter needs the other voters too, or it could start a second ledger."""
+    shape = read_shape(network.document)
+    if shape is None or shape.metrics is None:
+        return None
+    working = [other for other in health.nodes if other.is_working and other.node != state.node]
+    if state.node.role == "orderer" and health.lacks_consensus:
+        return None
+    if state.node.role == "validator" and not any(other.node.role == "validator" for other in working):
+        return None
+    channels = set(shape.metrics.list_channels(state.node)) or {""}
+    return next((other for other in working if channels <= {one.channel for one in other.figures if one.height}), None)
