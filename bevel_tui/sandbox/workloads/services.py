@@ -173,6 +173,11 @@ class LoadBalancers(Controller):
             self._record_event(service, "Warning", trouble.reason, trouble.words(service))
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
             return
+        if not self.view.all("Node"):  # as in GKE
+            message = "failed to ensure load balancer: cannot EnsureLoadBalancer() with no hosts"
+            self._record_event(service, "Warning", "SyncLoadBalancerFailed", f"Error syncing load balancer: {message}")
+            self._add_later(key, RETRY_SECONDS / self.clock.speed)
+            return
         address = self._choose_free_address()
         ingress = {"ip": address, "ipMode": "VIP"}
         if any("eks.amazonaws.com/nodegroup" in node.labels for node in self.view.read_all("Node")):
