@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Mapping
 from typing import Any
+
+from pydantic import ValidationError
 
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
 from bevel_tui.platforms.fabric.names import find_msp_id, find_msp_owner
@@ -18,6 +21,9 @@ _KEYS: dict[str, tuple[str, object]] = {
     "memberOnlyRead": ("member_only_read", False),
     "memberOnlyWrite": ("member_only_write", False),
 }
+#: the preset's field -> the key in the file
+_FILE_KEYS = {field: key for key, (field, _) in _KEYS.items()}
+_POLICY_KEYS = {"organizations": "policy", "endorsement": "endorsementPolicy.signaturePolicy"}
 
 
 def format_collections(collections: Iterable[Collection], stated_ids: Mapping[str, str] | None = None) -> str:
@@ -65,4 +71,19 @@ def _parse_collection(entry: dict[str, object], stated_ids: Mapping[str, str]) -
         if not isinstance(endorsement, dict) or endorsement.get("channelConfigPolicy"):
             raise ValueError(f"the endorsementPolicy of collection {name} must be a signaturePolicy")
         collection["endorsement"] = endorsement.get("signaturePolicy") or None
+    _validate_collection(collection)
     return collection
+
+
+def _validate_collection(collection: Mapping[str, object]) -> None:
+    """Raise ValueError for the first invalid value, with the keys that the file has for the preset's fields."""
+    try:
+        Collection.model_validate(collection)
+    except ValidationError as error:
+        problem = error.errors()[0]
+        place = f"collection {collection['name']}"
+        if problem["loc"]:
+            field = str(problem["loc"][0])
+            place = f"{(_FILE_KEYS | _POLICY_KEYS).get(field, field)} of {place}"
+        reason = re.sub("|".join(_FILE_KEYS), lambda match: _FILE_KEYS[match[0]], problem["msg"])
+        raise ValueError(f"{place} is not valid: {reason.removeprefix('Value error, ')}") from None
