@@ -12,6 +12,8 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump_record
+from bevel_tui.network.wizard import questions
+from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.cluster_domain import find_other_domain, judge_cluster_domain
 from bevel_tui.plan.running.running import Forbidden
@@ -218,3 +220,11 @@ async def test_full_names_fail_with_another_domain_and_are_not_restored_there(tm
         events = [event async for event in api.check(preset, options)]
     assert events[-1].exit_code == 5
     assert "CoreDNS serves the cluster domain cluster.local" in repr(events)
+
+
+@ledgers
+def test_the_wizard_states_short_names_without_listing_them(ledger):
+    draft = Draft()
+    draft.set(("platform", "type"), ledger)
+    assert draft.document()["platform"]["service_names"] == "short"
+    assert questions.unasked(draft) == ()

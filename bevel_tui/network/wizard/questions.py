@@ -292,7 +292,7 @@ def unasked(draft: Draft) -> tuple[str, ...]:
         for path in _unasked_paths(draft.document(), (), asked_paths)
         # the wizard asks for gateway and DNS only where they matter
         if path[0] not in ("apiVersion", "kind", "defaults", "gateway", "dns")
-        and path[-1] not in ("context", "kubeconfig")
+        and path[-1] not in ("context", "kubeconfig", "service_names")
         and path != ("exposure", "rpc")  # the switch `reach` answers it
     )
     return tuple(dict.fromkeys(unasked_parts))
