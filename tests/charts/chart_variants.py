@@ -81,6 +81,10 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
         )
     upgraded = besu(platform={"version": "26.8.0"})
     yield "upgraded besu", list_releases(upgraded, Past.of(besu(platform={"version": "23.10.2"})).after(upgraded))
+    yield "besu with a balance check", list_releases(besu(platform={"version": "26.6.0"}))
+    inside = {"gateway": "none", "clusters": [{"name": "east", "context": "east"}]}
+    alone = [{"name": "north", "cluster": "east", "besu": {"validators": 1}}]
+    yield "besu with full names", list_releases(besu(platform={"service_names": "full"}, organizations=alone, **inside))
     consortium = load("besu-consortium")
     yield "founded with all validators", list_releases(consortium, Past.of(consortium))
     forked = besu(platform={"evm_version": "osaka", "block_period": 2, "gas_limit": 100_000_000})

@@ -8,13 +8,14 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import pairwise
 
-from bevel_tui.platforms.besu import allowlist
+from bevel_tui.platforms.besu import allowlist, versions
 from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers, correct_root
 from bevel_tui.platforms.common.versions.version_facts import list_images
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import (
     DIRECT_PEERS,
     JAVA_BASE64,
+    NO_BALANCE_CHECK,
     PATIENT_LIVENESS,
     PEER_NAMES,
     SAVED_POOL,
@@ -46,6 +47,7 @@ SAFE_BASE64 = Correction(
     is_security=True,
 )
 LATE_DNS = Correction("besu-late-dns", "A node that starts while DNS is unavailable never dials its peers.")
+FREE_GAS = Correction("besu-free-gas", "Transactions from accounts without a balance are never included in a block.")
 
 _IS_ALIVE = {"httpGet": {"path": "/liveness", "port": rpc_interfaces.HTTP_PORT}, "timeoutSeconds": 10}
 #: half an hour, because a new version may convert the database first
@@ -77,7 +79,9 @@ def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera
     step = _add_patches(SAFE_BASE64, step, JAVA_BASE64)
     if network.has_current_defaults:
         step = _add_patches(LATE_DNS, step, PEER_NAMES)
-    return correct_node_js(step)
+    step = correct_node_js(step)
+    needed_patches = (NO_BALANCE_CHECK,) if versions.requires_balance(versions.read_version(network)) else ()
+    return _add_patches(FREE_GAS, step, *needed_patches)
 
 
 def correct_node_js(step: ReleaseStep) -> ReleaseStep:

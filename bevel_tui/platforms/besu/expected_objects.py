@@ -28,10 +28,12 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import (
 from bevel_tui.platforms.ethereum.expected.expected_pods import charts
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import render_subcharts
 from bevel_tui.platforms.ethereum.patch_names import (
+    BALANCE_CHECK_VARIABLE,
     CHAIN_RULES,
     DIRECT_PEERS,
     DROP_WS_MAPPING,
     GAS_TARGET,
+    NO_BALANCE_CHECK,
     PATIENT_LIVENESS,
     PEERS_VARIABLE,
     SETTINGS_CHECKSUM,
@@ -203,6 +205,8 @@ def _start_script(chart: Chart, name: str) -> list[str]:
         lines.append(chain_rules.format_call(former, latest, withdraw_at, "/data/besu"))
     if GAS_TARGET in chart.step.patches:
         lines.append(f"export BESU_TARGET_GAS_LIMIT={chart.text('gasTarget')}")
+    if NO_BALANCE_CHECK in chart.step.patches:
+        lines.append(f'export {BALANCE_CHECK_VARIABLE}="${{{BALANCE_CHECK_VARIABLE}:-false}}"')
     if versions.CURRENT_OPTIONS in chart.step.patches:
         return ["# if the volume has the Forest format: export BESU_DATA_STORAGE_FORMAT=FOREST", *lines, command]
     return [*lines, f"{command} --miner-enabled=false --Xnat-kube-service-name={name}"]

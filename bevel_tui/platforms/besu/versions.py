@@ -45,6 +45,11 @@ def has_change(version: Version | None, change: str) -> bool:
     return version is not None and version >= version_facts.read_since("besu", change)
 
 
+def requires_balance(version: Version | None) -> bool:
+    """Whether a version, by default, never includes a transaction of an account without a balance, although gas is free."""
+    return has_change(version, "balance_check") and not has_change(version, "free_gas_without_balance")
+
+
 def list_forks(version: Version | None, consensus: str) -> list[str]:
     """The forks that a genesis for this version can have, the oldest first. Clique ends with London."""
     return [FORKS[0], *(fork for fork in FORKS[1:] if consensus != "clique" and has_change(version, fork))]

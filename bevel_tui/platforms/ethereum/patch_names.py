@@ -16,3 +16,5 @@ ALL_VALIDATORS = "besu-all-validators"
 CHAIN_RULES, GAS_TARGET = "besu-chain-rules", "besu-gas-target"
 #: the patch, and the variable that its script sets
 DIRECT_PEERS, PEERS_VARIABLE = "besu-direct-peers", "BESU_STATIC_NODES_FILE"
+#: the patch, and the variable that it sets
+NO_BALANCE_CHECK, BALANCE_CHECK_VARIABLE = "besu-no-balance-check", "BESU_TX_POOL_ENABLE_BALANCE_CHECK"

@@ -138,7 +138,7 @@ def test_only_an_old_version_gets_a_note(settings: Any, named_version: str | Non
         ({}, 0),
         ({"version": "26.10.2"}, 3),
         ({"version": "26.8.0"}, 4),
-        ({"version": "26.10.2", "consensus": "ibft2"}, 1),
+        ({"version": "26.10.2", "consensus": "ibft2"}, 3),
     ],
 )
 def test_advisories_follow_the_version_and_the_settings(settings: Any, count: int) -> None:

@@ -15,11 +15,13 @@ from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS, FOREST, LEGACY_EN
 from bevel_tui.platforms.common.patches.replacements import with_script
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import (
+    BALANCE_CHECK_VARIABLE,
     CHAIN_RULES,
     DIRECT_PEERS,
     GAS_TARGET,
     JAVA_BASE64,
     KEYS_ONCE,
+    NO_BALANCE_CHECK,
     PATIENT_LIVENESS,
     PEER_NAMES,
     PEER_RETRY,
@@ -231,6 +233,16 @@ def avoid_native_base64(tree: Tree) -> Tree:
     [besu-node/templates/node-statefulset.yaml]
     """
     return _replace_if_found(tree, _NODE, _START, r'\1export JAVA_OPTS="-XX:-UseBASE64Intrinsics $JAVA_OPTS"\n\g<0>')
+
+
+@define_patch(NO_BALANCE_CHECK, "besu-node", after=(STOP_SIGNAL,))
+def disable_balance_check(tree: Tree) -> Tree:
+    """Let the pool include free transactions of accounts without a balance, unless the preset's `env` decides otherwise.
+
+    [besu-node/templates/node-statefulset.yaml]
+    """
+    line = rf'\1export {BALANCE_CHECK_VARIABLE}="${{{BALANCE_CHECK_VARIABLE}:-false}}"\n\g<0>'
+    return _replace_if_found(tree, _NODE, _START, line)
 
 
 @define_patch(PEER_NAMES, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS, DIRECT_PEERS))

@@ -19,8 +19,10 @@ from dataclasses import dataclass, field
 from functools import cache, lru_cache, partial
 from typing import Any
 
+from bevel_tui.platforms.besu.versions import requires_balance
+from bevel_tui.platforms.common.versions.supported_node_versions import parse_version
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
-from bevel_tui.platforms.ethereum.patch_names import PEERS_VARIABLE
+from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, PEERS_VARIABLE
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
 from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
@@ -355,7 +357,10 @@ class Ledger:
         self.update(node.genesis)
         is_new = content["hash"] not in self._sent.get(node.chain, {})
         if is_new and content["from"] != f"0x{node.key.address}":  # a node numbers its own markers
-            self.read_accounts(node, is_pending=True).admit(content, self.chain_id(node))
+            known_accounts = self.read_accounts(node, is_pending=True)
+            known_accounts.admit(content, self.chain_id(node))
+            if _checks_balance(node) and not known_accounts.compute_balance(str(content["from"])):
+                return str(content["hash"])  # it stays in the pool forever
         sent = SentTransaction(content, self._identify_volume(node.chain, node))
         return str(self._sent.setdefault(node.chain, {}).setdefault(content["hash"], sent).content["hash"])
 
@@ -484,6 +489,15 @@ def _dials_directly(node: SimulatedNode, other: SimulatedNode) -> bool:
     """Whether the start script of `node` has replaced the public name of `other` with its Service."""
     is_beside = node.site is other.site and node.pod["metadata"]["namespace"] == other.pod["metadata"]["namespace"]
     return is_beside and any(PEERS_VARIABLE in word for word in node.pod["spec"]["containers"][0].get("args", ()))
+
+
+def _checks_balance(node: SimulatedNode) -> bool:
+    """Whether the node's pool holds back the transactions of accounts without a balance."""
+    container = Pod(node.pod).pod_spec.containers[0]
+    if "besu" not in container.image or not requires_balance(parse_version(container.image.rpartition(":")[2])):
+        return False
+    stated = [variable.get("value") for variable in container.env if variable["name"] == BALANCE_CHECK_VARIABLE]
+    return stated[0] != "false" if stated else BALANCE_CHECK_VARIABLE not in node.command
 
 
 def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
