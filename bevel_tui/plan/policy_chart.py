@@ -24,6 +24,7 @@ from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import NAMESPACE_LABEL, Object
 from bevel_tui.records.pod_behaviour import describe_pods
+from bevel_tui.records.pods import ServiceMesh
 from bevel_tui.records.steps import AddressStep, Endpoint, ReleaseStep, Step
 
 NAME, VERSION = "ledger-policies", "1.0.0"
@@ -35,6 +36,10 @@ _MORE_BUDGETS = Correction(
 
 #: on the pods that bevel-tui starts itself
 _NETWORK_LABEL = "bevel-tui.dev/network"
+#: the port to which a mesh sends all traffic between its pods
+_TUNNEL_PORTS: Mapping[ServiceMesh, int] = {"linkerd": 4143, "istio-ambient": 15008}
+#: the source addresses that Istio's ambient mode gives the kubelet's probes [istio.io: Ambient and Kubernetes NetworkPolicy]
+_AMBIENT_PROBE_SOURCES = ("169.254.7.127/32", "fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128")
 
 
 def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseStep]:
@@ -131,13 +136,15 @@ def _list_ingress_rules(
         if step.release == monitoring_chart.RELEASE:  # the preset does not say where Prometheus runs
             metrics_ports = {target["port"] for target in step.values["targets"]}
             yield {"from": [{"namespaceSelector": {}}], "ports": _list_ports(metrics_ports)}
+    if _find_mesh(network, organization.cluster) == "istio-ambient":
+        yield {"from": [{"ipBlock": {"cidr": source}} for source in _AMBIENT_PROBE_SOURCES]}
 
 
 def _build_client_rule(
     network: Network, neighbours: Sequence[Organization], endpoints: Sequence[Endpoint], gateway_namespace: str | None
 ) -> Object:
     """`neighbours` are all organizations of the cluster."""
-    ports = _list_ports(set(map(_read_port, endpoints)))
+    ports = _list_client_ports(network, neighbours[0].cluster, endpoints)
     # nodes discover each other at the same port
     ports += _list_ports({_read_port(endpoint) for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
     clients = _find_clients(network, neighbours[0].cluster)
@@ -154,7 +161,7 @@ def build_gateway_rule(network: Network, gateway: AddressStep, endpoints: Sequen
 
     A Gateway does not tell where its proxies run. Unless the preset lists the clients, these ports accept every source.
     """
-    ports = _list_ports({_read_port(endpoint) for endpoint in endpoints})
+    ports = _list_client_ports(network, gateway.cluster, endpoints)
     if gateway.service.kind == "Gateway" and _find_clients(network, gateway.cluster) is None:
         return {"ports": ports}
     return {"from": [_select_namespaces([str(gateway.service.namespace)])], "ports": ports}
@@ -173,6 +180,18 @@ def build_network_policy(metadata: Object, rules: Sequence[Object]) -> Object:
 def _find_clients(network: Network, cluster: str) -> Sequence[str] | None:
     stated_clients = network.cluster(cluster).pods.client_namespaces
     return network.pods.client_namespaces if stated_clients is None else stated_clients
+
+
+def _find_mesh(network: Network, cluster: str) -> ServiceMesh | None:
+    return network.cluster(cluster).pods.allow_mesh or network.pods.allow_mesh
+
+
+def _list_client_ports(network: Network, cluster: str, endpoints: Sequence[Endpoint]) -> list[Object]:
+    """The TCP ports of the endpoints, and the tunnel of the mesh that the preset allows."""
+    numbers = set(map(_read_port, endpoints))
+    if mesh := _find_mesh(network, cluster):
+        numbers.add(_TUNNEL_PORTS[mesh])
+    return _list_ports(numbers)
 
 
 def _read_port(endpoint: Endpoint) -> int:

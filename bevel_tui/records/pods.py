@@ -23,6 +23,7 @@ Size = Literal["production", "small"]
 PUBLIC_REGISTRIES = frozenset({"docker.io", "index.docker.io", "ghcr.io", "quay.io", "gcr.io", "registry.k8s.io"})
 
 #: `job` is every pod that ends: hooks, Jobs, and the pods that bevel-tui starts for checks, backups and renewals
+ServiceMesh = Literal["linkerd", "istio-ambient"]
 Role = Literal[
     "ca",
     "orderer",
@@ -210,6 +211,11 @@ class Pods(PodSettings):
         None,
         description="Namespaces whose pods the NetworkPolicy admits to the nodes' endpoints. Default: none behind a "
         "gateway, and all without one.",
+    )
+    allow_mesh: ServiceMesh | None = Field(
+        None,
+        description="Service mesh whose tunnel the NetworkPolicy admits. Clients in the mesh can then reach every port of "
+        "the nodes, including those for administration, unless a policy of the mesh prevents it.",
     )
 
 

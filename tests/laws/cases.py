@@ -195,6 +195,7 @@ SHARED = [
     Case("pods.volume", "9Gi", REFUSED_BY_CLUSTER),
     Case("pods.network_policy", False, Seen("NetworkPolicy", "podSelector", is_gone=True), apart=True),
     Case("pods.client_namespaces", ["shop"], Seen("NetworkPolicy", "shop")),
+    Case("pods.allow_mesh", "istio-ambient", Seen("NetworkPolicy", "169.254.7.127")),
     Case("monitoring.labels", {"release": "watcher"}, Seen("ServiceMonitor", "watcher"), apart=True),
 ]  # fmt: skip
 

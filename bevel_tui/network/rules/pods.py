@@ -97,13 +97,24 @@ def check_platform(network: Network) -> Iterator[PresetProblem]:
     record = platform(network.platform.type)
     adopted = [organization.name for organization in network.organizations if organization.state == "existing"]
     for path, pods in _list_pods(network):
-        for field in ("network_policy", "disruption_budget"):
+        for field in ("network_policy", "disruption_budget", "allow_mesh"):
             if record.pod_defaults is None and getattr(pods, field):
                 yield error("pod-policy-platform", (*path, field), f"is not available for {record.title}")
         if adopted and _has_more_than_volumes(pods):
             names = ", ".join(adopted)
             message = f"`pods` applies to new nodes of adopted organizations ({names}); of their running nodes, it changes only the volumes"
             yield warning("pods-adopted", path, message)
+
+
+def check_mesh(network: Network) -> Iterator[PresetProblem]:
+    """A mesh's tunnel carries traffic for all ports of a pod, so the NetworkPolicy no longer tells them apart."""
+    for path, pods in _list_pods(network):
+        if pods.allow_mesh:
+            message = (
+                f"with allow_mesh: {pods.allow_mesh}, clients in the mesh can also reach the nodes' databases and "
+                "administration ports; restrict them with an authorization policy of the mesh"
+            )
+            yield warning("mesh-opens-ports", (*path, "allow_mesh"), message)
 
 
 def _has_more_than_volumes(pods: Pods) -> bool:
@@ -165,4 +176,4 @@ def _list_limited_roles(network: Network, name: str) -> set[Role]:
     return {role for role, settings in places if getattr(settings.resources.limits, name)}
 
 
-RULES = (check_roles, check_values, check_labels, check_platform, check_mirror, check_amounts)
+RULES = (check_roles, check_values, check_labels, check_platform, check_mesh, check_mirror, check_amounts)

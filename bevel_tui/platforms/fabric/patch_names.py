@@ -32,6 +32,7 @@ CHANNEL_JOB = "fabric-channel-job"
 SHORT_CHANNEL_JOB = "fabric-short-channel-job"
 APPROVED_COLLECTIONS = "fabric-approved-collections"
 SERVER_MSP = "fabric-server-msp"
+OPAQUE_PORTS = "fabric-opaque-ports"
 MSP_IDS = "fabric-msp-ids"
 
 # those for closed organizations

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.shared_names import whole_name
@@ -40,11 +40,20 @@ def _grpc_web(chart: FabricChart, grpc: int) -> MutableObject:
     )
 
 
+def _build_service(chart: FabricChart, ports: Sequence[tuple[str, int]]) -> MutableObject:
+    selector = {"app": chart.release}
+    service = manifest_builders.service(chart.release, chart.namespace, selector=selector, ports=ports, headless=True)
+    for port in service["spec"]["ports"]:
+        if patch_names.OPAQUE_PORTS in chart.patches and port["name"] in ("grpc", "grpc-web"):
+            port["appProtocol"] = "tcp"
+    return service
+
+
 # ---------------------------------------------------------------- fabric-orderernode
 
 
 def orderer(chart: FabricChart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
     ports = [("grpc", 7050), *_list_grpc_web_ports(chart), ("operations", 9443)]
     if chart.has_system_channel:
         settings = {
@@ -66,7 +75,7 @@ def orderer(chart: FabricChart) -> list[MutableObject]:
         *certs(chart),
         shared_charts.storage_class(chart),
         chart.build_config_map(f"{release}-config", settings),
-        manifest_builders.service(release, namespace, selector={"app": release}, ports=ports, headless=True),
+        _build_service(chart, ports),
         _build_orderer_set(chart),
         *ingresses(chart, 7050),
     ]
@@ -108,7 +117,7 @@ def _core_settings(chart: FabricChart) -> str:
 
 
 def peer(chart: FabricChart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
     configs: dict[str, Mapping[str, str | ChartFile]] = {
         f"{release}-config": _list_peer_settings(chart),
         f"{release}-msp-config": {"mspConfig": "NodeOUs:\n  Enable: true\n"},
@@ -122,7 +131,7 @@ def peer(chart: FabricChart) -> list[MutableObject]:
         *certs(chart),
         *([shared_charts.storage_class(chart)] if chart.on("storage.enabled", True) else []),
         *(chart.build_config_map(name, data) for name, data in configs.items()),
-        manifest_builders.service(release, namespace, selector={"app": release}, ports=ports, headless=True),
+        _build_service(chart, ports),
         _build_peer_set(chart),
         *ingresses(chart, 7051),
         *(_cli_objects(chart) if chart.on("peer.cliEnabled") else []),

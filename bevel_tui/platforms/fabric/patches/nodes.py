@@ -94,6 +94,25 @@ def remove_grpc_web_port(tree: Tree) -> Tree:
     )
 
 
+@define_patch(
+    patch_names.OPAQUE_PORTS,
+    "fabric-orderernode",
+    "fabric-peernode",
+    after=(patch_names.NO_GRPC_WEB, patch_names.PEER_PORTS),
+)
+def declare_opaque_ports(tree: Tree) -> Tree:
+    """Declare the TLS ports as TCP. Istio takes a port named ``grpc`` for plain HTTP/2, and resets TLS connections to it.
+
+    [fabric-orderernode and fabric-peernode, templates/service.yaml]
+    """
+    path = "templates/service.yaml"
+    text = tree.get(path, b"").decode()
+    if not text or "appProtocol" in text:  # the user's own chart may be corrected already
+        return tree
+    patched = re.sub(r"^  [ -] name: grpc(?:-web)?\n", r"\g<0>    appProtocol: tcp\n", text, flags=re.MULTILINE)
+    return {**tree, path: patched.encode()}
+
+
 @define_patch(failover.ORDERER_TIMERS, "fabric-orderernode", after=(patch_names.STOP_SIGNAL,))
 def shorten_orderer_timers(tree: Tree) -> Tree:
     """Let the orderers elect a leader sooner. They read a variable for the tick only if their file has its key.

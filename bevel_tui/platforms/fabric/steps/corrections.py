@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.container_changes import (
 from bevel_tui.platforms.fabric import failover, images
 from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
 from bevel_tui.platforms.fabric.names import read_state_database
-from bevel_tui.platforms.fabric.patch_names import NO_DOCKER, NO_GRPC_LOG, SERVER_READINESS
+from bevel_tui.platforms.fabric.patch_names import NO_DOCKER, NO_GRPC_LOG, OPAQUE_PORTS, SERVER_READINESS
 from bevel_tui.platforms.fabric.steps.containers import has_grpc_web
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network
@@ -38,6 +38,7 @@ QUICK_FAILOVER = Correction(
     "fabric-quick-failover", "Transactions can fail for more than ten seconds when an orderer or a peer restarts."
 )
 RESTART_AFTER_HANG = Correction("fabric-liveness", "A peer or an orderer that hangs is never restarted.")
+ISTIO_PORTS = Correction("fabric-istio-ports", "Istio's sidecars reset TLS connections to peers and orderers.")
 
 _CA, _ORDERER, _PEER = "fabric-ca-server", "fabric-orderernode", "fabric-peernode"
 _CONSOLE, _SERVER = "fabric-operations-console", "fabric-external-chaincode"
@@ -84,7 +85,8 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
         # the kubelet cannot reach CouchDB, and can only test the port of a chaincode server, which stays open in a hang
         return step
     container = "fabric-orderer" if step.chart == _ORDERER else step.release
-    return mark_correction(RESTART_AFTER_HANG, step, correct_containers(step, {container: _SUPERVISED}))
+    step = mark_correction(RESTART_AFTER_HANG, step, correct_containers(step, {container: _SUPERVISED}))
+    return mark_correction(ISTIO_PORTS, step, _add_patch(step, OPAQUE_PORTS))
 
 
 def _correct_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
