@@ -353,7 +353,7 @@ class Probe(Model):
     )
     admission: bool = Field(
         True,
-        description="Whether to try the planned pods against each cluster's policies and quotas before the first change.",
+        description="Whether to check each cluster's policies, quotas, nodes, storage and load balancer before the first change.",
     )
     image: Text = Field(
         "ghcr.io/hyperledger/bevel-alpine:latest",

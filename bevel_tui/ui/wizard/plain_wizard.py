@@ -432,10 +432,7 @@ def _context_line(row: SurveyRow) -> str:
     facts = [row.version, "simulated" if row.simulated else row.provider or ""]
     if row.nodes is not None:
         facts.append(f"{row.ready_nodes} of {row.nodes} nodes ready")
-    if row.storage_classes is not None and row.storage_class is None:
-        facts.append("no default StorageClass")
-    if row.load_balancer is False:
-        facts.append("no load balancer")
+    facts += [problem.cause for problem in row.problems]
     if row.missing_rights:
         facts.append(f"{len(row.missing_rights)} rights missing")
     if row.same_as:

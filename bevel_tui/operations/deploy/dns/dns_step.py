@@ -116,11 +116,26 @@ class _RecordWait:
         """Return the state in which the names lead to these addresses."""
         states = self._ctx.tools.reach.gate(self._ctx.access(self._step), self._step, addresses)
         async with contextlib.aclosing(states):
-            return await self._follow(states)
+            state = await self._follow(states, addresses)
+        return state or await self.until_ready(self._ctx.progress.gateway_addresses[self._step.address_step])
 
-    async def _follow(self, states: AsyncIterator[GateState]) -> GateState:
+    async def _refresh_addresses(self, addresses: tuple[str, ...]) -> bool:
+        """Read the gateway again, and return whether its addresses have changed. ServiceLB adds one node at a time."""
+        ctx, step = self._ctx, self._step
+        current = addresses
+        with contextlib.suppress(ApiError):
+            current = await read_gateway_addresses(ctx.access(step).client, get_gateway_of(ctx.plan.steps, step))
+        if not current or set(current) == set(addresses):
+            return False
+        ctx.progress.gateway_addresses[step.address_step] = current
+        return True
+
+    async def _follow(self, states: AsyncIterator[GateState], addresses: tuple[str, ...]) -> GateState | None:
+        """Return the first state that is ready, or None if the gateway has other addresses by now."""
         state = await anext(states)
         while not state.ready:
+            if state.elsewhere and await self._refresh_addresses(addresses):
+                return None
             self._report_records(state)
             await self._report_obstacle(state)
             async with run_tasks(anext(states)) as (next_state,):
