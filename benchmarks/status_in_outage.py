@@ -31,8 +31,8 @@ async def time_status(name: str, kubeconfig: Path, label: str) -> None:
     arguments = ("-m", "bevel_tui", "status", name, "--kubeconfig", str(kubeconfig), "-o", "json")
     process = await asyncio.create_subprocess_exec(sys.executable, *arguments, stdout=asyncio.subprocess.PIPE)
     output, _ = await process.communicate()
-    findings = json.loads(output).get("findings") or [{"code": "no finding"}]
-    print(f"{name:22}{label:14}{time.monotonic() - began:5.1f} s  {findings[0]['code']}")
+    state = json.loads(output)["network_states"][name]
+    print(f"{name:22}{label:14}{time.monotonic() - began:5.1f} s  {state}")
 
 
 async def measure_preset(name: str, folder: Path) -> None:
