@@ -105,3 +105,18 @@ def test_lanes_across_an_organization_are_counted():
 def test_a_new_corda_notary_announces_all_restarts(ledger, organizations, count):
     effects = propose_change(make_network(ledger, *CORDA), make_network(ledger, *organizations)).effects
     assert [effect.kind for effect in effects if effect.code == "notary-restarts-nodes"] == ["warning"] * count
+
+
+@pytest.mark.parametrize(("stopped", "restarting"), [(1, 0), (2, 4), (4, 0)])
+def test_validators_that_have_lost_their_quorum_may_all_restart(stopped, restarting):
+    network = make_network("besu", {"validators": 4, "members": 0})
+    proposal = propose_change(network, network)
+    validators = [step for step in select_releases(proposal.plan.steps) if list_rendered(step, "StatefulSet")][:stopped]
+    starts = [
+        ObjectChange(step_id=step.id, cluster="east", ref=ref, before={"spec": {"replicas": 0}}, after={})
+        for step in validators
+        for ref in list_rendered(step, "StatefulSet")
+    ]
+    repair = Decision("repair", "", records=(SimpleNamespace(status="deployed", digest="same"),), digest="same")
+    effects = list_step_effects(replace(proposal, decisions={step.id: repair for step in validators}), starts)
+    assert sum(len(effect.objects) for effect in effects if effect.code == "nodes-restart") == restarting

@@ -19,6 +19,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.running.node_roles import list_consensus_sets
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import locate_in_cluster
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.tasks import gather_all
@@ -80,7 +81,10 @@ async def restart_validators(
         ctx.emit(Notice(level="warning", step=step.id, cluster=step.cluster, text=text))
     elif not ctx.cancel.stopping.is_set():
         text = "bevel-tui is restarting all validators, because their round timeouts have grown."
-        ctx.emit(Notice(step=step.id, cluster=step.cluster, text=text))
+        sets = tuple(locate_in_cluster(node.cluster, ref) for node in validators for ref in list_consensus_sets(node))
+        ctx.emit(
+            Notice(step=step.id, cluster=step.cluster, text=text, code="nodes-restart", is_effect=True, objects=sets)
+        )
         await gather_all(_delete_pods(describe_validator(ctx, node)) for node in validators)
         ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=("the validators to make a block",)))
         await wait_until(ctx, has_blocks, _TIMEOUT_SECONDS)

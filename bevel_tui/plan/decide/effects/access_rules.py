@@ -19,7 +19,7 @@ _ROUTE_KINDS = frozenset({*ROUTE_KINDS, "Host", "Listener"})
 ACCESS_KINDS = frozenset({"Service", "NetworkPolicy", *_ROUTE_KINDS})
 _EXPOSED_TYPES = ("LoadBalancer", "NodePort")
 _UNRELATED_ANNOTATION = re.compile(
-    r"(meta\.helm\.sh|helm\.sh|kubectl\.kubernetes\.io|external-dns\.alpha\.kubernetes\.io|prometheus\.io)/|.*timeout"
+    r"(meta\.helm\.sh|helm\.sh|kubectl\.kubernetes\.io|external-dns(\.alpha)?\.kubernetes\.io|prometheus\.io)/|.*timeout"
 )
 #: matches ``name=value`` of an annotation that restricts access when it is added
 _RESTRICTING_ANNOTATION = re.compile(r".*(-internal=true|=internal|(source-ranges?|allowlist)=.+)", re.IGNORECASE)
@@ -62,17 +62,18 @@ def _is_exposed(service: KubeService) -> bool:
 
 
 def _compare_services(before: KubeService, after: KubeService) -> Iterator[AccessChange]:
-    if opened := _list_ports(after, before):
-        sentence = f"clients can also connect to {_name_ports(opened)} of {{objects}} in {{cluster}}"
-        yield AccessChange("access-widens", "note", sentence)
-    old_type = before.type or "ClusterIP"
-    new_type = after.type or "ClusterIP"
+    """Inside a cluster, policies decide who connects, because pods are reachable without a Service."""
     if not _is_exposed(after):
         if _is_exposed(before):
             yield AccessChange("gateways-narrow", "note", "only pods in {cluster} can connect to {objects}")
         return
+    old_type = before.type or "ClusterIP"
+    new_type = after.type or "ClusterIP"
     if old_type != new_type:
         yield _warn(f"the type changes from {old_type} to {new_type}")
+    if opened := _list_ports(after, before):
+        sentence = f"clients can also connect to {_name_ports(opened)} of {{objects}} in {{cluster}}"
+        yield AccessChange("access-widens", "note", sentence)
     if closed := _list_ports(before, after):
         sentence = f"clients can no longer connect to {_name_ports(closed)} of {{objects}} in {{cluster}}"
         yield AccessChange("gateways-narrow", "note", sentence)

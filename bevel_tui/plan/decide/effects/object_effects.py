@@ -50,7 +50,7 @@ _RECREATED = _Outcome("access-widens", "warning", "access may widen: the run rec
 
 
 def list_object_effects(changes: Sequence[ObjectChange]) -> list[Effect]:
-    """Return all effects of the changes except restarts. Objects with the same outcome in a cluster share an effect."""
+    """Return all effects of the changes except restarts. Objects with the same outcome share an effect."""
     deleted_namespaces = {(each.cluster, each.ref.name) for each in changes if each.ref.kind == "Namespace"}
     listed = [each for each in changes if (each.cluster, each.ref.namespace) not in deleted_namespaces]
     effects = _group_outcomes((change, outcome) for change in listed for outcome in _classify(change))
@@ -101,13 +101,17 @@ def _classify_data(change: ObjectChange) -> Iterator[_Outcome]:
 
 
 def _group_outcomes(outcomes: Iterable[tuple[ObjectChange, _Outcome]]) -> list[Effect]:
-    groups: dict[tuple[str, _Outcome], dict[str, ObjectChange]] = {}
+    """Clusters share an effect too, unless it is a loss, or its sentence is about the cluster itself."""
+    groups: dict[tuple[_Outcome, str], list[ObjectChange]] = {}
     for change, outcome in outcomes:
-        groups.setdefault((change.cluster, outcome), {})[change.place] = change
-    effects = []
-    for (cluster, outcome), changes in groups.items():
-        names = sorted(name_object(change.ref) for change in changes.values())
-        sentence = outcome.sentence.replace("{objects}", join_names(names, most=_NAMED)).replace("{cluster}", cluster)
-        effect = make_effect(outcome.code, cluster, sentence, outcome.kind)
-        effects.append(replace(effect, objects=tuple(sorted(changes)), is_loss=outcome.is_loss))
-    return effects
+        is_per_cluster = outcome.is_loss or "{objects}" not in outcome.sentence
+        groups.setdefault((outcome, change.cluster if is_per_cluster else ""), []).append(change)
+    return [_describe_group(outcome, changes) for (outcome, _), changes in groups.items()]
+
+
+def _describe_group(outcome: _Outcome, changes: Sequence[ObjectChange]) -> Effect:
+    names = join_names(sorted({name_object(change.ref) for change in changes}), most=_NAMED)
+    clusters = join_names(sorted({change.cluster for change in changes}))
+    sentence = outcome.sentence.replace("{objects}", names).replace("{cluster}", clusters)
+    effect = make_effect(outcome.code, clusters, sentence, outcome.kind)
+    return replace(effect, objects=tuple(sorted({change.place for change in changes})), is_loss=outcome.is_loss)

@@ -23,6 +23,7 @@ from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.volume_marks import Images
 from bevel_tui.plan.step_queries import find_gateway, list_rendered, select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.changed_objects import DELETED, describe_fields, name_object
@@ -77,6 +78,7 @@ def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange]) -> li
     return [
         *list_node_effects(nodes, _list_lanes(proposal) if restarting else ()),
         *list_pauses(past.deployed if past else proposal.network, restarting),
+        *_list_timer_resets(proposal, nodes),
         *list_restart_effects((change for change in changes if change.place not in node_workloads), gateway_ids),
         *list_object_effects(changes),
         *_list_corrections(proposal),
@@ -127,6 +129,23 @@ def _name_pod_action(changes: Sequence[ObjectChange]) -> NodeAction:
     if restarts := list(filter(replaces_pods, changes)):
         return "restart" if any(change.is_certain for change in restarts) else "may-restart"
     return "resume" if any(map(starts_pods, changes)) else "keep"
+
+
+def _list_timer_resets(proposal: Proposal, nodes: Sequence[NodeChange]) -> list[Effect]:
+    """Validators that have waited for a quorum restart together if they don't meet the returning ones in the same round."""
+    returning_ids = {node.step for node in nodes if (node.role, node.action) == ("validator", "resume")}
+    if not returning_ids:
+        return []
+    describe_timers = platform(proposal.network.platform.type).checks().round_timers
+    roles = find_roles(proposal.network)
+    validators = [step for step in select_releases(proposal.plan.steps) if roles.get(step.id) == "validator"]
+    if describe_timers is None or not all(step.managed for step in validators):
+        return []
+    if not 0 < len(validators) - len(returning_ids) < describe_timers(proposal.network).needed_validators:
+        return []
+    sentence = "all validators may restart together, because the ledger has lost its quorum"
+    workloads = tuple(workload for step in validators for workload in _list_node_workloads(step))
+    return [replace(make_effect("nodes-restart", "validator", sentence), objects=workloads)]
 
 
 def _list_lanes(proposal: Proposal) -> list[set[str]]:

@@ -46,6 +46,7 @@ def node_port(number):
         (service(), service({SCHEME: "internet-facing"}), [WARNS]),
         (service(), service({SCHEME: "internal"}), []),
         (service({"external-dns.alpha.kubernetes.io/hostname": "a.test"}), service(), []),
+        (service(type="ClusterIP"), service(type="ClusterIP", ports=[{"port": 8549}]), []),
         (None, service(), [OPENS]),
         (None, service(type="ClusterIP"), []),
         (service(), None, []),
