@@ -27,7 +27,7 @@ from bevel_tui.plan.decide.steps.secret_variables import add_stamp, has_old_secr
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.running.node_roles import list_consensus_sets
 from bevel_tui.plan.running.release_records import list_chart_files, unpacked
-from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each, collect_each
+from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running, apply_to_each, collect_each
 from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.running.step_questions import GivenSecrets, RenderedUpgrade
 from bevel_tui.plan.step_queries import find_gateway, find_producer, list_rendered, select_releases
@@ -152,12 +152,12 @@ def _compare_object(
     live = change.before
     if wanted is None:
         return change if is_uninstalled(installed) else replace(change, after=live)
+    is_deployed = decision.records[-1].status == "deployed"  # otherwise only some objects have the installed form
     if live is None:
-        return replace(change, after=wanted)
+        return replace(change, after=wanted, installed=installed if is_deployed else None)
     is_reinstalled = decision.repair is not None and decision.repair.uninstall
     # Kubernetes can't change the size in a claim template, so an expansion creates the StatefulSet again
     is_recreated = is_reinstalled or _list_claim_sizes(live) != _list_claim_sizes(wanted)
-    is_deployed = decision.records[-1].status == "deployed"  # otherwise only some objects have the installed form
     return replace(
         change,
         after=predict_object(live if is_recreated else installed, wanted, live),
@@ -167,12 +167,12 @@ def _compare_object(
 
 
 def read_release_object(running: Running, step: ReleaseStep, ref: ObjectRef, installed: Object | None) -> ObjectChange:
-    """Return the deletion of a release's object, with its live form and its manual changes. Raises NoAnswer."""
+    """Return the deletion of a release's object, with its live form and its manual changes."""
     change = ObjectChange(step_id=step.id, cluster=step.cluster, ref=ref, installed=installed)
     try:
         live = running.find(step.cluster, ref)
-    except Forbidden:
-        return replace(change, before=installed, gap="forbidden")
+    except (Forbidden, NoAnswer):  # a broken conversion webhook must not prevent the removal of its gateway
+        return replace(change, before=installed, gap="unreadable")
     manual = list_manual_fields(running.revisions(step)[-1], installed, live) if installed and live else ()
     return replace(change, before=live, manual=manual, is_data=ref.kind == "PersistentVolumeClaim")
 

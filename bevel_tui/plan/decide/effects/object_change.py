@@ -33,8 +33,8 @@ class ObjectChange:
     is_data: bool = False
     #: False if it depends on an earlier step or on a chart's hook whether the change happens
     is_certain: bool = True
-    #: ``forbidden``: the user may not read it, so `before` is its manifest. ``unrendered``: `after` is a guess
-    gap: Literal["forbidden", "unrendered", ""] = ""
+    #: ``unreadable``: the read was forbidden or failed, so `before` is its manifest. ``unrendered``: `after` is a guess
+    gap: Literal["unreadable", "unrendered", ""] = ""
 
     @property
     def place(self) -> str:

@@ -34,8 +34,10 @@ class _Outcome:
 
 
 _GAPS = {
-    "forbidden": _Outcome(
-        "not-compared", "warning", "the run has not compared {objects} in {cluster}, because reading is forbidden"
+    "unreadable": _Outcome(
+        "not-compared",
+        "warning",
+        "the run has not compared {objects} in {cluster}, because the read was forbidden or failed",
     ),
     "unrendered": _Outcome(
         "not-compared",

@@ -110,7 +110,8 @@ def _list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> 
         elif not decision.records or step_id in rebuilt_ids:
             action = "resume" if own_volumes else "add"
         else:
-            action = _name_pod_action([change for change in changes if change.place in workloads])
+            has_run = bool(own_volumes) or decision.records[-1].status == "deployed"
+            action = _name_pod_action([change for change in changes if change.place in workloads], has_run=has_run)
         images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
         nodes.append(
             NodeChange(step_id, str(step.organization), step.release, roles[step_id], action, *images, workloads)
@@ -124,11 +125,13 @@ def _list_node_workloads(step: ReleaseStep) -> tuple[str, ...]:
     return tuple(locate_in_cluster(step.cluster, ref) for ref in refs)
 
 
-def _name_pod_action(changes: Sequence[ObjectChange]) -> NodeAction:
+def _name_pod_action(changes: Sequence[ObjectChange], *, has_run: bool) -> NodeAction:
     """`changes` are those of the workloads of an installed node."""
     if restarts := list(filter(replaces_pods, changes)):
         return "restart" if any(change.is_certain for change in restarts) else "may-restart"
-    return "resume" if any(map(starts_pods, changes)) else "keep"
+    if any(map(starts_pods, changes)):
+        return "resume" if has_run else "add"
+    return "keep"
 
 
 def _list_timer_resets(proposal: Proposal, nodes: Sequence[NodeChange]) -> list[Effect]:
