@@ -18,7 +18,7 @@ from bevel_tui.clusters.state.find_networks import FoundNetwork, NetworkSearch
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump
-from bevel_tui.plan.running.placement import Site
+from bevel_tui.plan.running.placement import NetworkSite
 from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory
 from bevel_tui.records.contracts import ContractResult
 
@@ -27,7 +27,7 @@ def deploy_as_carrier(preset: str, source: Path, monkeypatch: pytest.MonkeyPatch
     """Return what the API gets. This operator has deployed all organizations of the preset."""
     stored = api.load(preset).model_copy(update={"name": "trade"})
     sites = [
-        Site("trade", cluster.context, "", StoredHistory({NETWORK_KEY: dump(stored), "cluster": cluster.name}))
+        NetworkSite("trade", cluster.context, "", StoredHistory({NETWORK_KEY: dump(stored), "cluster": cluster.name}))
         for cluster in stored.clusters
     ]
     search = NetworkSearch((FoundNetwork(stored.name, sites),), {}, False, None)

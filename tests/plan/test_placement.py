@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.decide.removal_listing import list_removals
 from bevel_tui.plan.running.cluster_identities import MOVES_KEY, Home
-from bevel_tui.plan.running.placement import Site, Standing, find_standing, select_named_sites, select_sites
+from bevel_tui.plan.running.placement import NetworkSite, Standing, find_standing, select_named_sites, select_sites
 from bevel_tui.plan.running.running import ObservedCluster
 from bevel_tui.plan.running.stored_records import founding_ref, inventory_ref, make_history
 from bevel_tui.records.errors import BevelError, Code
@@ -83,7 +83,7 @@ def forget_moves(world):
 def read_site(world, context):
     objects = world.reach(context)
     history = make_history(objects.get(inventory_ref("pay")), objects.get(founding_ref("pay")))
-    return Site("pay", context, world.identify(context), history)
+    return NetworkSite("pay", context, world.identify(context), history)
 
 
 def resolve_name(world, named, reachable, assigned=()):

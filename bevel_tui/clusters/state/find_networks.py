@@ -21,7 +21,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.decide.placement_rules import explain_outsiders
 from bevel_tui.plan.running import cluster_identities
-from bevel_tui.plan.running.placement import Site, is_self_contained, select_named_sites, select_sites
+from bevel_tui.plan.running.placement import NetworkSite, is_self_contained, select_named_sites, select_sites
 from bevel_tui.plan.running.stored_records import (
     NETWORK_KEY,
     StoredHistory,
@@ -42,7 +42,7 @@ class FoundNetwork(NamedTuple):
     """A network, with its records in each of its clusters that was found."""
 
     name: str
-    sites: Sequence[Site]
+    sites: Sequence[NetworkSite]
     #: why no command may use it: the user has named a copy or a former member, or two clusters compete for one place
     conflict: BevelError | None = None
 
@@ -112,7 +112,7 @@ async def find_networks(
     with nullcontext() if named_contexts else logins.listing():
         sites, failures = await read_sites(chosen, name, kubeconfig)
     names = list(dict.fromkeys(site.network for site in sites))
-    others: list[Site] = []
+    others: list[NetworkSite] = []
     if named_contexts and len(names) == 1 and not is_self_contained(sites):
         with logins.listing():
             others, _ = await read_sites([place for place in places if place not in chosen], names[0], kubeconfig)
@@ -126,7 +126,7 @@ async def find_networks(
     return NetworkSearch(tuple(networks), reasons, len(failures) == len(chosen), login_remedy)
 
 
-async def find_all_sites(name: str, kubeconfig: str | None) -> list[Site]:
+async def find_all_sites(name: str, kubeconfig: str | None) -> list[NetworkSite]:
     """Return a network's records in all contexts that respond. An unusable kubeconfig has none."""
     try:
         places = contexts.read(kubeconfig).list_choices()
@@ -143,9 +143,9 @@ def _list_names(network: Network) -> frozenset[str]:
 
 async def read_sites(
     places: Sequence[ContextChoice], name: str | None, kubeconfig: str | None
-) -> tuple[list[Site], dict[ContextChoice, BevelError]]:
+) -> tuple[list[NetworkSite], dict[ContextChoice, BevelError]]:
     """Return the records of a network (None: of all networks) in these contexts, and the errors of the unreadable ones."""
-    sites: dict[ContextChoice, list[Site]] = {place: [] for place in places}
+    sites: dict[ContextChoice, list[NetworkSite]] = {place: [] for place in places}
     failures: dict[ContextChoice, BevelError] = {}
 
     async def read(place: ContextChoice) -> None:
@@ -167,7 +167,7 @@ async def read_sites(
     return [site for place in places for site in sites[place]], failures
 
 
-async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str | None) -> list[Site]:
+async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str | None) -> list[NetworkSite]:
     async def read_histories() -> Mapping[str, StoredHistory]:
         if name is None:
             return group_records(await client.list("v1", "ConfigMap", HOME))
@@ -182,7 +182,7 @@ async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str |
 
     histories, uid, _ = await gather_or_stop(read_histories(), _read_uid(client), read_ahead())
     return [
-        Site(network, place.context, uid, history, place.kubeconfig, client.server)
+        NetworkSite(network, place.context, uid, history, place.kubeconfig, client.server)
         for network, history in histories.items()
     ]
 

@@ -32,7 +32,7 @@ from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removal_listing import list_removals
 from bevel_tui.plan.decide.removals import list_installed_releases
 from bevel_tui.plan.removal_order import removal_needs, removal_order
-from bevel_tui.plan.running.placement import Site
+from bevel_tui.plan.running.placement import NetworkSite
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.records.errors import BevelError, Code
@@ -46,9 +46,9 @@ from bevel_tui.records.text.shell import quoted
 class CleanupTarget:
     """The cluster to empty, the network that it stores, and the network's records in the other contexts."""
 
-    site: Site
+    site: NetworkSite
     network: Network
-    others: Sequence[Site]
+    others: Sequence[NetworkSite]
 
     def decide(self, command: Command, running: Running) -> tuple[Proposal, list[Notice]]:
         """Return the removal and its listing. Raises BevelError, also if the cluster's records have changed."""

@@ -16,7 +16,7 @@ from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.state.find_networks import find_all_sites
 from bevel_tui.plan.decide.placement_rules import FindPredecessor, Predecessor, find_predecessors, list_running_nodes
 from bevel_tui.plan.running.cluster_identities import MOVED_TO, Home, format_successor
-from bevel_tui.plan.running.placement import Site
+from bevel_tui.plan.running.placement import NetworkSite
 from bevel_tui.plan.running.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
@@ -62,7 +62,7 @@ async def retire_predecessors(run: Run) -> None:
         run.emit(Notice(cluster=name, text=text, code="cluster-retired"))
 
 
-async def _mark_retired(site: Site, successor: Home) -> None:
+async def _mark_retired(site: NetworkSite, successor: Home) -> None:
     ref = founding_ref(site.network) if site.history.founding else inventory_ref(site.network)
     async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
         await access.client.patch(ref, {"metadata": {"annotations": {MOVED_TO: format_successor(successor)}}})

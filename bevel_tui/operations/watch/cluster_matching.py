@@ -12,7 +12,7 @@ from typing import Protocol, TypeVar
 
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.plan.decide.placement_rules import explain_outsiders
-from bevel_tui.plan.running.placement import Site, Standing, resolve_placement, select_named_sites, select_sites
+from bevel_tui.plan.running.placement import NetworkSite, Standing, resolve_placement, select_named_sites, select_sites
 from bevel_tui.plan.running.stored_records import StoredHistory
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import Access
@@ -38,7 +38,7 @@ Seen = TypeVar("Seen", bound=WatchedCluster)
 class WatchedNetwork:
     """The clusters whose records describe a network, and the `conflict` if the user has named one that is no member."""
 
-    sites: Mapping[ContextChoice, Site]
+    sites: Mapping[ContextChoice, NetworkSite]
     conflict: BevelError | None = None
 
     def choose_history(self) -> StoredHistory:
@@ -47,7 +47,7 @@ class WatchedNetwork:
         return max(newest_first, key=lambda site: (site.is_deployed, bool(site.history.inventory))).history
 
 
-def place_preset(sites: Mapping[ContextChoice, Site], ways: Mapping[str, ContextChoice]) -> WatchedNetwork:
+def place_preset(sites: Mapping[ContextChoice, NetworkSite], ways: Mapping[str, ContextChoice]) -> WatchedNetwork:
     """Return the sites that count for a preset whose clusters have these `ways`."""
     placement = resolve_placement({name: sites[way] for name, way in ways.items() if way in sites})
     counted = {way for name, way in ways.items() if name not in placement.ignored}
@@ -57,7 +57,9 @@ def place_preset(sites: Mapping[ContextChoice, Site], ways: Mapping[str, Context
     return WatchedNetwork({way: site for way, site in sites.items() if way in counted}, conflict)
 
 
-def place_found_network(sites: Mapping[ContextChoice, Site], named_ways: Collection[ContextChoice]) -> WatchedNetwork:
+def place_found_network(
+    sites: Mapping[ContextChoice, NetworkSite], named_ways: Collection[ContextChoice]
+) -> WatchedNetwork:
     """Return the sites that count for a network that was found in the clusters. `named_ways` are those of ``--context``.
 
     A watch has room for one network of each name, so of several it takes the one with the first context.

@@ -51,7 +51,7 @@ from bevel_tui.operations.watch.watched_kinds import API_VERSION, KINDS
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Planner, remember_plans
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
-from bevel_tui.plan.running.placement import Site
+from bevel_tui.plan.running.placement import NetworkSite
 from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
@@ -122,7 +122,7 @@ class Watching:
         self._shown_facts: dict[str, tuple[object, NetworkFacts]] = {}
         self._inventories: dict[str, str] = {}
         #: the records of each network by the way to their cluster, those that changed last at the end
-        self._sites: dict[str, dict[ContextChoice, Site]] = {}
+        self._sites: dict[str, dict[ContextChoice, NetworkSite]] = {}
         #: by network: a context that the user has named holds a copy of it, or is a former member
         self._conflicts: dict[str, BevelError] = {}
         #: the recorded state of each network
@@ -398,7 +398,7 @@ class Watching:
             if way in sites and (sites[way].history, sites[way].uid) != (histories.get(name), feed.access.uid):
                 del sites[way]
             if name in histories and way not in sites:
-                sites[way] = Site(
+                sites[way] = NetworkSite(
                     name, way.context, feed.access.uid, histories[name], way.kubeconfig, feed.access.server
                 )
         placed = {name: self._place_network(name, sites) for name, sites in sorted(self._sites.items()) if sites}
@@ -415,7 +415,7 @@ class Watching:
             {name: dict(history.founding) for name, history in shown.items() if history.founding},
         )
 
-    def _place_network(self, name: str, sites: Mapping[ContextChoice, Site]) -> WatchedNetwork:
+    def _place_network(self, name: str, sites: Mapping[ContextChoice, NetworkSite]) -> WatchedNetwork:
         if name in self._preset_names:
             return place_preset(sites, self._list_ways(self._documents[name]))
         return place_found_network(sites, self._list_named_ways())

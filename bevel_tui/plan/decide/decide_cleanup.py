@@ -16,7 +16,7 @@ from bevel_tui.plan.decide.placement_rules import list_running_nodes, write_stop
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.removal_order import cluster_of, removal_order
 from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.placement import Site, Standing, find_standing
+from bevel_tui.plan.running.placement import NetworkSite, Standing, find_standing
 from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -30,7 +30,7 @@ from bevel_tui.records.text.shell import kubectl, quoted
 _SNAPSHOT_API = "snapshot.storage.k8s.io/v1"
 
 
-def decide_cleanup(network: Network, others: Sequence[Site], command: Command, running: Running) -> Proposal:
+def decide_cleanup(network: Network, others: Sequence[NetworkSite], command: Command, running: Running) -> Proposal:
     """Return the removal from the only cluster of `running`. `others` are the network's records in all other contexts.
 
     Raises BevelError if the cluster may be live, or if the removal would delete DNS records.
@@ -58,11 +58,11 @@ def decide_cleanup(network: Network, others: Sequence[Site], command: Command, r
     return replace(proposal, staying=(*proposal.staying, *staying))
 
 
-def _has_consent(site: Site, command: Command) -> bool:
+def _has_consent(site: NetworkSite, command: Command) -> bool:
     return f"cluster/{site.cluster}" in command.allowed
 
 
-def _refuse_live_cluster(site: Site, others: Sequence[Site], command: Command) -> None:
+def _refuse_live_cluster(site: NetworkSite, others: Sequence[NetworkSite], command: Command) -> None:
     verdict = find_standing(site, others)
     is_replaced = verdict.rival is not None and any(other.identity == verdict.rival.uid for other in others)
     is_spare = verdict.standing in (Standing.COPY, Standing.RETIRED, Standing.DROPPED)
@@ -78,7 +78,7 @@ def _refuse_live_cluster(site: Site, others: Sequence[Site], command: Command) -
     )
 
 
-def _refuse_running_nodes(network: Network, site: Site, running: Running, command: Command) -> None:
+def _refuse_running_nodes(network: Network, site: NetworkSite, running: Running, command: Command) -> None:
     namespaces = [namespace_of(network, org) for org in network.organizations if org.cluster == site.cluster]
     nodes = {} if _has_consent(site, command) else list_running_nodes(running, site.cluster, namespaces)
     if nodes:

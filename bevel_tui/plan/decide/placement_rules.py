@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.placement import Site, SiteStanding, Standing
+from bevel_tui.plan.running.placement import NetworkSite, SiteStanding, Standing
 from bevel_tui.plan.running.running import Question, Running, pair_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, Fact
@@ -63,7 +63,7 @@ _ADOPTABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DROPPED)
 class Predecessor:
     """A cluster that a deployment replaces, and its StatefulSets that still run, by namespace."""
 
-    site: Site
+    site: NetworkSite
     nodes: dict[str, list[str]]
 
 
@@ -80,7 +80,7 @@ class FindPredecessor(Question[Predecessor | None]):
     kubeconfig: str | None = None
 
 
-def describe_outsider(outsider: SiteStanding, sites: Iterable[Site] = ()) -> Effect:
+def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ()) -> Effect:
     """Return the use of a cluster that is no member. `sites` may know the context of the cluster's real home."""
     site = outsider.site
     words = {
@@ -99,7 +99,7 @@ def describe_outsider(outsider: SiteStanding, sites: Iterable[Site] = ()) -> Eff
     )
 
 
-def _compare_homes(outsider: SiteStanding, sites: Iterable[Site]) -> str:
+def _compare_homes(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> str:
     site, rival, witness = outsider.site, outsider.rival, outsider.witness or outsider.site
     if outsider.standing is Standing.NAMESAKE:
         return f"the records in context {site.context} and those in the preset's other clusters don't list each other"
@@ -169,7 +169,7 @@ def list_running_nodes(running: Running, cluster: str, namespaces: Iterable[str]
     return {namespace: names for namespace, names in pair_each(list_ready, namespaces) if names}
 
 
-def write_stop_command(site: Site, nodes: Mapping[str, Sequence[str]]) -> str:
+def write_stop_command(site: NetworkSite, nodes: Mapping[str, Sequence[str]]) -> str:
     """Return the command that stops these StatefulSets, which are given by namespace."""
     return "; ".join(
         f"{kubectl(site.context, namespace, kubeconfig=site.kubeconfig)} scale --replicas=0 statefulset {' '.join(names)}"
@@ -190,7 +190,7 @@ def _describe_twins(running: Running, cluster: str, predecessor: Predecessor) ->
     )
 
 
-def explain_outsiders(outsiders: Iterable[SiteStanding], sites: Iterable[Site]) -> BevelError | None:
+def explain_outsiders(outsiders: Iterable[SiteStanding], sites: Iterable[NetworkSite]) -> BevelError | None:
     """Return the error of a command that names these clusters, or cannot rule them out. None if there are none."""
     known = list(sites)
     return loss_gate.make_error(loss_gate.judge(describe_outsider(each, known) for each in outsiders))

@@ -46,7 +46,7 @@ _ASSIGNABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DISPUTED)
 
 
 @dataclass(frozen=True, eq=False)
-class Site:
+class NetworkSite:
     """A network's records in one cluster, and the context that leads there. `uid` is empty if the user may not read it."""
 
     network: str
@@ -93,12 +93,12 @@ class Site:
             return {cluster.name: cluster.context for cluster in stored.clusters}
         return {}
 
-    def lists(self, other: Site) -> bool:
+    def lists(self, other: NetworkSite) -> bool:
         """Whether these records name the other cluster as one of the network's."""
         home = self.homes.get(other.cluster)
         return home is not None and home.uid == other.identity
 
-    def has_ledger_of(self, other: Site) -> bool:
+    def has_ledger_of(self, other: NetworkSite) -> bool:
         """Whether both have recorded the same keys for an organization."""
         theirs = fingerprints.read_recorded(other.history.founding)
         ours = fingerprints.read_recorded(self.history.founding)
@@ -109,13 +109,13 @@ class Site:
 class SiteStanding:
     """A site's standing. If it is no member, `rival` is the home that the records of `witness` name instead."""
 
-    site: Site
+    site: NetworkSite
     standing: Standing
     rival: Home | None = None
-    witness: Site | None = None
+    witness: NetworkSite | None = None
 
 
-def find_standing(site: Site, sites: Iterable[Site]) -> SiteStanding:
+def find_standing(site: NetworkSite, sites: Iterable[NetworkSite]) -> SiteStanding:
     """Return a site's standing among all the sites that were read. It is never `NAMESAKE`, which depends on a preset."""
     if not (site.history.inventory or site.history.founding):
         return SiteStanding(site, Standing.EMPTY)
@@ -144,7 +144,7 @@ def find_standing(site: Site, sites: Iterable[Site]) -> SiteStanding:
     return SiteStanding(site, Standing.UNCONFIRMED, rival, witness)
 
 
-def _find_restored_standing(site: Site, claims: Sequence[tuple[Home, Site]]) -> SiteStanding:
+def _find_restored_standing(site: NetworkSite, claims: Sequence[tuple[Home, NetworkSite]]) -> SiteStanding:
     """A backup that was restored into the cluster's current home has repaired a member. Anywhere else, it is a copy."""
     own_claims = [(home, site) for home in (site.history.successor, site.homes.get(site.cluster)) if home]
     rival, witness = max((*claims, *own_claims), key=lambda claim: claim[0].moves, default=(None, site))
@@ -155,7 +155,9 @@ def _find_restored_standing(site: Site, claims: Sequence[tuple[Home, Site]]) -> 
     return SiteStanding(site, Standing.MEMBER) if is_home else SiteStanding(site, Standing.COPY, rival, witness)
 
 
-def _find_unwitnessed_standing(site: Site, own: Home, peers: Sequence[Site], others: Sequence[Site]) -> SiteStanding:
+def _find_unwitnessed_standing(
+    site: NetworkSite, own: Home, peers: Sequence[NetworkSite], others: Sequence[NetworkSite]
+) -> SiteStanding:
     """No other cluster names a home for this one, as in a network with a single cluster or with separate operators."""
     for peer in peers:
         if peer.stored_contexts and site.cluster not in peer.stored_contexts:
@@ -168,7 +170,7 @@ def _find_unwitnessed_standing(site: Site, own: Home, peers: Sequence[Site], oth
     return SiteStanding(site, Standing.MEMBER)
 
 
-def _are_namesakes(first: Site, second: Site) -> bool:
+def _are_namesakes(first: NetworkSite, second: NetworkSite) -> bool:
     """Whether one of two sites has recorded another cluster in the other's place, and neither knows the other."""
     opinions = []
     for site, other in ((first, second), (second, first)):
@@ -183,7 +185,7 @@ def _are_namesakes(first: Site, second: Site) -> bool:
 
 
 @dataclass(frozen=True)
-class Placement:
+class NetworkPlacement:
     """The standing of each cluster that a command has connected to, by its name in the preset."""
 
     standings: Mapping[str, SiteStanding]
@@ -229,21 +231,21 @@ class Placement:
         return homes
 
 
-def resolve_placement(sites: Mapping[str, Site]) -> Placement:
+def resolve_placement(sites: Mapping[str, NetworkSite]) -> NetworkPlacement:
     """Return the placement that the clusters of a preset record. Of two networks with one name, the first one counts."""
     standings = {name: find_standing(site, sites.values()) for name, site in sites.items()}
     candidates = [name for name, each in standings.items() if each.standing in _CANDIDATES and each.site.is_deployed]
-    trusted: list[Site] = []
+    trusted: list[NetworkSite] = []
     for name in sorted(candidates, key=lambda name: not sites[name].homes):  # early versions recorded no identities
         if any(_are_namesakes(sites[name], other) for other in trusted):
             standings[name] = SiteStanding(sites[name], Standing.NAMESAKE)
         else:
             trusted.append(sites[name])
             standings[name] = _compare_with_backups(standings[name], sites.values())
-    return Placement(standings)
+    return NetworkPlacement(standings)
 
 
-def _compare_with_backups(standing: SiteStanding, sites: Iterable[Site]) -> SiteStanding:
+def _compare_with_backups(standing: SiteStanding, sites: Iterable[NetworkSite]) -> SiteStanding:
     """A backup that was restored into another cluster of the preset may know of a later move."""
     site = standing.site
     own = site.homes.get(site.cluster)
@@ -261,11 +263,11 @@ def _compare_with_backups(standing: SiteStanding, sites: Iterable[Site]) -> Site
 class SiteGroup:
     """The clusters of one network, and `outsiders`: copies and former members that the records link to it."""
 
-    sites: tuple[Site, ...]
+    sites: tuple[NetworkSite, ...]
     outsiders: tuple[SiteStanding, ...] = ()
 
 
-def select_sites(sites: Sequence[Site]) -> list[SiteGroup]:
+def select_sites(sites: Sequence[NetworkSite]) -> list[SiteGroup]:
     """Return the networks of one name for a command that names no context.
 
     The outsiders are those that may be the real home of their cluster, so that the user has to choose.
@@ -277,12 +279,14 @@ def select_sites(sites: Sequence[Site]) -> list[SiteGroup]:
     return groups
 
 
-def _may_be_home(outsider: SiteStanding, members: Iterable[Site]) -> bool:
+def _may_be_home(outsider: SiteStanding, members: Iterable[NetworkSite]) -> bool:
     is_replaced = any(member.cluster == outsider.site.cluster for member in members)
     return outsider.standing is Standing.UNCONFIRMED or (outsider.standing is Standing.DISPUTED and not is_replaced)
 
 
-def select_named_sites(named: Sequence[Site], others: Sequence[Site], assigned: Collection[str]) -> list[SiteGroup]:
+def select_named_sites(
+    named: Sequence[NetworkSite], others: Sequence[NetworkSite], assigned: Collection[str]
+) -> list[SiteGroup]:
     """Return the networks in the `named` sites, each with those `others` that are its members and that its records list.
 
     The outsiders are the named ones. A context that the user has `assigned` to a cluster takes that place as in a preset,
@@ -304,21 +308,21 @@ def select_named_sites(named: Sequence[Site], others: Sequence[Site], assigned: 
     return groups
 
 
-def is_self_contained(sites: Sequence[Site]) -> bool:
+def is_self_contained(sites: Sequence[NetworkSite]) -> bool:
     """Whether the sites are all the clusters that they list and have never moved, so that no other context matters."""
     return _has_all_homes(sites) and all(map(_is_original, sites))
 
 
-def _is_original(site: Site) -> bool:
+def _is_original(site: NetworkSite) -> bool:
     has_moved = any(home.moves for home in site.homes.values())
     return site.is_deployed and not has_moved and find_standing(site, ()).standing is Standing.MEMBER
 
 
-def _has_all_homes(sites: Sequence[Site]) -> bool:
+def _has_all_homes(sites: Sequence[NetworkSite]) -> bool:
     return {name for site in sites for name in site.homes} <= {site.cluster for site in sites}
 
 
-def _group_sites(sites: Sequence[Site]) -> list[SiteGroup]:
+def _group_sites(sites: Sequence[NetworkSite]) -> list[SiteGroup]:
     """Split the sites with one network name into networks, because one preset can serve staging and production.
 
     A copy or former member counts as a network of its own only if none of its network's members is among the sites.
@@ -326,7 +330,7 @@ def _group_sites(sites: Sequence[Site]) -> list[SiteGroup]:
     standings = [find_standing(site, sites) for site in sites]
     members = [each.site for each in standings if each.standing is Standing.MEMBER]
     outsiders = [each for each in standings if each.site not in members and _is_linked(each, members)]
-    groups: list[list[Site]] = []
+    groups: list[list[NetworkSite]] = []
     for site in sites:
         if any(each.site is site for each in outsiders):
             continue
@@ -338,18 +342,18 @@ def _group_sites(sites: Sequence[Site]) -> list[SiteGroup]:
     return [SiteGroup(tuple(group), tuple(each for each in outsiders if _is_linked(each, group))) for group in groups]
 
 
-def _is_linked(outsider: SiteStanding, members: Iterable[Site]) -> bool:
+def _is_linked(outsider: SiteStanding, members: Iterable[NetworkSite]) -> bool:
     site, rival_uid = outsider.site, outsider.rival.uid if outsider.rival else None
     return any(site.lists(member) or member.identity == rival_uid or site.has_ledger_of(member) for member in members)
 
 
-def _fits_group(site: Site, group: Sequence[Site]) -> bool:
+def _fits_group(site: NetworkSite, group: Sequence[NetworkSite]) -> bool:
     if site.identity and any(site.identity == other.identity for other in group):
         return True  # another context of the same cluster
     return not any(_is_separate(site, other) for other in group)
 
 
-def _is_separate(site: Site, other: Site) -> bool:
+def _is_separate(site: NetworkSite, other: NetworkSite) -> bool:
     if site.cluster and site.cluster == other.cluster and site.identity and other.identity:
         return True
     # operators of one network record only their own clusters, so only a name that both have recorded tells

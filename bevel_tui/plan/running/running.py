@@ -16,7 +16,7 @@ from functools import cached_property
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from bevel_tui.plan.running import cluster_identities, stored_records
-from bevel_tui.plan.running.placement import Placement, Site, Standing, resolve_placement
+from bevel_tui.plan.running.placement import NetworkPlacement, NetworkSite, Standing, resolve_placement
 from bevel_tui.plan.running.stored_records import StoredHistory
 from bevel_tui.plan.running.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
@@ -246,12 +246,12 @@ class Running:
         return stored_records.make_history(*apply_to_each(lambda ref: self.get(cluster, ref), refs))
 
     @cached_property
-    def placement(self) -> Placement:
+    def placement(self) -> NetworkPlacement:
         """What each connected cluster is to the network, and where the records place the network."""
         sites = {}
         for name, history in pair_each(self.records_in, self.clusters):
             cluster = self.clusters[name]
-            sites[name] = Site(
+            sites[name] = NetworkSite(
                 self.network, cluster.context, self.identities.get(name, ""), history, cluster.kubeconfig
             )
         return resolve_placement(sites)

@@ -17,7 +17,7 @@ from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIde
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_domain import refuse_restore_to_other_domain
 from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
-from bevel_tui.plan.running.placement import Site
+from bevel_tui.plan.running.placement import NetworkSite
 from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
 from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -87,7 +87,7 @@ def _list_outdated_records(backup: Backup, running: Running) -> list[Object]:
 
 
 def _read_saved_homes(backup: Backup) -> Mapping[str, cluster_identities.Home]:
-    return Site(backup.network, backup.context, "", _read_saved_records(backup)).homes
+    return NetworkSite(backup.network, backup.context, "", _read_saved_records(backup)).homes
 
 
 def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
