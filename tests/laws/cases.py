@@ -82,6 +82,8 @@ ALL_OPEN = (*OLD, *OPEN, ("organizations.0.exposure", "open"))
 VAULT = (("vault", {"address": "http://vault.example.test", "token": {"env": "A"}}),)
 LOGIN = (("registry", {"server": "ghcr.io", "username": {"env": "A"}, "password": {"env": "B"}}),)
 EXISTING = (("clusters.0.existing_gateway", {"namespace": "edge", "service": "door"}),)
+FORWARDED = (("clusters.0.gateway_address", "192.0.2.7"),)
+NODE_PORTS = (*FORWARDED, ("clusters.0.gateway_service", "NodePort"))
 ATTACHED = (
     ("gateway.type", "gateway-api"),
     *((f"clusters.{i}.existing_gateway", {"namespace": "edge", "name": "door"}) for i in (0, 1)),
@@ -126,6 +128,9 @@ SURROUNDINGS = [
     Case("clusters.0.existing_gateway.name", "portal", Seen("HTTPRoute", "portal"), given=ATTACHED),
     Case("clusters.0.existing_gateway.address", "192.0.2.7", Seen("Step", "192.0.2.7"), given=EXISTING),
     Case("clusters.0.public_ip", "192.0.2.7", RUN_ONLY),
+    Case("clusters.0.gateway_address", "192.0.2.7", Seen("Service", "192.0.2.7"), apart=True),
+    Case("clusters.0.gateway_service", "NodePort", Seen("Service", "30080"), given=FORWARDED),
+    Case("clusters.0.gateway_node_ports", {"80": 32080}, Seen("Service", "32080"), given=NODE_PORTS),
     Case("clusters.0.dns", "skip", RUN_ONLY),
     Case("dns.mode", "external-dns", Seen("Service", "external-dns"), apart=True),
     Case("dns.resolvers", ["192.0.2.53"], RUN_ONLY),

@@ -32,6 +32,7 @@ from bevel_tui.diagnosis.rules import (
     stalled_containers,
     storage,
     vault,
+    waiting_gateways,
     workloads,
 )
 from bevel_tui.records.findings import Finding
@@ -147,7 +148,8 @@ def collect_findings(snapshot: ClusterSnapshot, pending: Pending) -> tuple[Findi
     if not api_access.is_answering(snapshot):
         return tuple(api_access.report_missing_access(snapshot))
     findings_by_id = {finding.id: finding for rule in RULES for finding in rule(snapshot, pending)}
-    kept_findings = [f for f in calm_findings(findings_by_id.values()) if _concerns_networks(snapshot, f)]
+    findings = waiting_gateways.drop_gateway_symptoms(snapshot, findings_by_id.values())
+    kept_findings = [f for f in calm_findings(list(findings)) if _concerns_networks(snapshot, f)]
     return tuple(sorted(kept_findings, key=lambda f: (not f.terminal, f.code, f.namespace or "", f.kind, f.name)))
 
 

@@ -6,7 +6,6 @@ and the checks all read the address with `balancer_addresses` and need no specia
 
 from __future__ import annotations
 
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Object
 from bevel_tui.records.steps import AddressStep
 
@@ -37,6 +36,10 @@ def _use_public_address(step: AddressStep, service: KubeService) -> MutableObjec
     """The public address only counts once the Service offers something to forward to."""
     if step.public_address is None:
         return dict(service)
-    has_target = service.type == "NodePort" if step.node_ports else bool(balancer_addresses(service))
+    has_target = (
+        service.type == "NodePort"
+        if step.node_ports
+        else bool(service.balancer_entries) or service.spec.flag("externalIPs")
+    )
     addresses = [step.public_address] if has_target else []
     return {**service, "spec": {**service.spec, "externalIPs": addresses}, "status": {}}

@@ -1,0 +1,61 @@
+"""HAProxy Ingress exits until the Service of its ``--publish-service`` has an address, so its crashes are only a symptom.
+
+[haproxy-ingress: pkg/controller/config/config.go]
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from bevel_tui.diagnosis.finding import kubectl, locate
+from bevel_tui.diagnosis.object_fields import find_service_pods, has_address, read_logs, selects
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import KubeService, Pod, Workload
+from bevel_tui.records.snapshot import ClusterSnapshot
+
+_LOG_LINE = "does not (yet) have ingress points"
+_SYMPTOMS = frozenset({"POD-CRASH", "POD-PROBE", "GW-DOWN", "SVC-NOEP"})
+
+
+def drop_gateway_symptoms(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
+    """Leave out the failures of a gateway whose load balancer is pending, and explain those that remain from that time."""
+    for finding in findings:
+        pod = _find_pod(snapshot, finding) if finding.code in _SYMPTOMS else Pod(None)
+        service = _find_load_balancer(snapshot, finding.namespace, pod)
+        if service is None:
+            yield finding
+        elif has_address(service):
+            is_from_wait = finding.code == "POD-CRASH" and _has_exited_for_address(snapshot, pod)
+            yield _report_early_start(snapshot, pod) if is_from_wait else finding
+
+
+def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Pod:
+    """The pod that a finding is about, a pod of its Service, or the template of its workload."""
+    obj = snapshot.find(finding.kind, finding.namespace, finding.name)
+    if finding.kind == "Service":
+        return next(iter(find_service_pods(snapshot, KubeService(obj))), Pod(None))
+    return Pod(obj) if finding.kind == "Pod" else Workload(obj).template
+
+
+def _find_load_balancer(snapshot: ClusterSnapshot, namespace: str | None, pod: Pod) -> KubeService | None:
+    """Snapshots have no container arguments, so the Service that selects a pod counts as the published one."""
+    if not any("haproxy-ingress" in container.image for container in pod.pod_spec.containers):
+        return None
+    for service in snapshot.of("Service"):
+        selects_pod = service.namespace == namespace and service.selector and selects(service.selector, pod.labels)
+        if selects_pod and service.type == "LoadBalancer":
+            return service
+    return None
+
+
+def _has_exited_for_address(snapshot: ClusterSnapshot, pod: Pod) -> bool:
+    return any(_LOG_LINE in line for lines in read_logs(snapshot, pod).values() for line in lines)
+
+
+def _report_early_start(snapshot: ClusterSnapshot, pod: Pod) -> Finding:
+    return locate(snapshot, "Pod", pod).report(
+        "POD-CRASH",
+        "The gateway exited because its load balancer had no address yet. It has one now.",
+        "Wait up to five minutes for Kubernetes to restart the container, or delete the pod.",
+        command=kubectl(pod.namespace, f"delete pod {pod.name}"),
+    )
