@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import base64
+import json
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.fabric.health.transaction import command, judge
-from bevel_tui.platforms.fabric.names import chaincodes
+from bevel_tui.platforms.fabric.health.transaction import command, judge, list_calls
 from bevel_tui.records.checks import CheckResult
 
 UNKNOWN = 'Error: endorsement failure during query. response: status:500 message:"Invalid invoke function name" '
@@ -28,9 +30,12 @@ REFUSED = (
 INVALID = """INFO 001 ClientWait -> txid [a3256c07] committed with status (ENDORSEMENT_POLICY_FAILURE) at peer0:7051
 Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)"""
 
+needs_jq = pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
+
 PEER = """#!/bin/sh
 echo "$*" >> "$CALLS"
 case "$*" in
+  'channel fetch config '*) printf '%s' "$CONFIG" > "$4" ;;
   *GetBlockByTxID*) printf '%s\\n' "$BLOCK" ;;
   *' query '* | *'chaincode query'*) printf '%s\\n' "$METADATA_SAID" >&2 ;;
   *) printf '%s\\n' "$INVOKE_SAID" >&2 ;;
@@ -38,17 +43,19 @@ esac
 """
 
 
-def send(tmp_path: Path, check: str = "", **said: str) -> tuple[CheckResult, list[str]]:
+def send(
+    tmp_path: Path, check: str = "", *, name: str = "fabric-chaincode", **said: str
+) -> tuple[CheckResult, list[str]]:
     """The result, and the arguments of every `peer` command."""
-    text = Path("presets/fabric-chaincode.yaml").read_text()
+    text = Path(f"presets/{name}.yaml").read_text()
     preset = tmp_path / "network.yaml"
     preset.write_text(text.replace("      init: [InitLedger]\n", f"      init: [InitLedger]\n{check}"))
-    (tmp_path / "peer").write_text(PEER)
-    (tmp_path / "peer").chmod(0o755)
+    for program, script in {"peer": PEER, "configtxlator": '#!/bin/sh\ncat "$5"\n'}.items():
+        (tmp_path / program).write_text(script)
+        (tmp_path / program).chmod(0o755)
     network = load(str(preset))
-    (chaincode,) = chaincodes(network)
-    sender, other = network.organizations
-    wanted = command(network, chaincode, sender, (sender, other))
+    (call,) = list_calls(network, {"supplychain", "carrier"})
+    wanted = command(network, call)
     environment = {"METADATA_SAID": KNOWN, "INVOKE_SAID": SENT, "BLOCK": "0a44088a0312205ac9", **said}
     done = subprocess.run(
         ["/bin/sh", "-c", wanted.script.replace("/tmp/", f"{tmp_path}/")],
@@ -63,7 +70,7 @@ def send(tmp_path: Path, check: str = "", **said: str) -> tuple[CheckResult, lis
         check=True,
     )
     lines = done.stdout.splitlines()
-    return judge(lines, network, chaincode, sender, (sender, other)), (tmp_path / "calls").read_text().splitlines()
+    return judge(lines, network, call), (tmp_path / "calls").read_text().splitlines()
 
 
 def invoked(calls: list[str]) -> str:
@@ -91,6 +98,36 @@ def test_the_call_that_the_preset_names_is_made(tmp_path: Path) -> None:
     assert "called: assettransfer:ReadAsset" in found.evidence
     assert '{"Args": ["ReadAsset", "\\u0024(HOME) it\'s"]}' in invoked(calls)
     assert not any("GetMetadata" in call for call in calls)
+
+
+def make_config_block(*members: str) -> str:
+    """A decoded configuration block in which each member's TLS CA certificate is a sentence."""
+    groups = {}
+    for member in members:
+        roots = [base64.b64encode(f"CA of {member}".encode()).decode()]
+        config = {"name": f"{member}MSP", "tls_root_certs": roots, "tls_intermediate_certs": []}
+        groups[f"{member}Org"] = {"values": {"MSP": {"value": {"config": config}}}}
+    config = {"channel_group": {"groups": {"Application": {"groups": groups}}}}
+    return json.dumps({"data": {"data": [{"payload": {"data": {"config": config}}}]}})
+
+
+@needs_jq
+def test_without_a_chaincode_the_endorsers_are_trusted_as_the_channel_says(tmp_path: Path) -> None:
+    found, calls = send(tmp_path, name="fabric-two-clusters", CONFIG=make_config_block("carrier", "supplychain"))
+    assert found.status == "ok"
+    assert "called: _lifecycle:QueryChaincodeDefinitions" in found.evidence
+    trusted = re.findall(r"--tlsRootCertFiles (\S+)", invoked(calls))
+    assert [Path(file).read_text() for file in trusted] == ["CA of supplychain\n", "CA of carrier\n"]
+
+
+@needs_jq
+def test_nothing_is_submitted_if_an_endorser_has_not_joined(tmp_path: Path) -> None:
+    found, calls = send(tmp_path, name="fabric-two-clusters", CONFIG=make_config_block("supplychain"))
+    assert (
+        found.summary
+        == "a transaction from supplychain was not accepted: carrier is not a member of channel allchannel"
+    )
+    assert not any(" invoke " in call for call in calls)
 
 
 @pytest.mark.parametrize(

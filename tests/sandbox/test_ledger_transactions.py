@@ -17,6 +17,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import Rehearsal, rehearsal
+from tests.virtual import play
 
 pytestmark = pytest.mark.sandbox
 
@@ -138,10 +139,21 @@ async def test_wrong_genesis_and_a_halted_chain_are_reported(rehearse: Any) -> N
         assert "ledger-halted" in await check(run)
 
 
-async def test_without_a_chaincode_no_fabric_transaction_is_sent(rehearse: Any) -> None:
-    async with rehearse("fabric-one-cluster") as run:
-        found = await prove(run)
-    assert found.status == "skipped" and "chaincode" in found.summary
+def test_without_a_chaincode_a_lifecycle_query_is_the_fabric_transaction(tmp_path: Path) -> None:
+    async def deploy_and_prove() -> None:
+        async with rehearsal(tmp_path, "fabric-two-clusters", speed=1.0) as run:
+            await run.run(seconds=3600.0)
+            found = await prove(run)
+            assert found.status == "ok", found.summary
+            assert found.summary.startswith("a transaction sent in east and endorsed by supplychain and carrier ")
+            assert "called: _lifecycle:QueryChaincodeDefinitions" in found.evidence
+
+            await scale(run, "west", "fabric-peernode-peer0", 0, "carrier-net")
+            assert (await prove(run)).code == "ledger-refused-transaction"
+            # for the owner of east alone, the other member may simply not have started yet
+            assert (await prove(run, "east")).status == "skipped"
+
+    play(deploy_and_prove())
 
 
 def ref(kind: str, namespace: str, name: str) -> Any:

@@ -3,20 +3,22 @@
 The administrator of the organization that committed the chaincode sends it, from a pod that mounts its Secret. The
 call changes nothing unless the preset names one (`Chaincode.check`). The contract API of every language has
 `org.hyperledger.fabric:GetMetadata`. For chaincodes without that API, the call is a query of the peers' own
-`_lifecycle` for the channel's chaincodes. Both are endorsed, ordered and validated like any transaction.
+`_lifecycle` for the channel's chaincodes. A network without chaincodes gets that query too, from a member of one of its
+channels. Both calls are endorsed, ordered and validated like any transaction.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
+from dataclasses import dataclass
 from functools import partial
 from itertools import chain
 
 from bevel_tui.platforms.common.pod_commands import PodCommand, PodRunner, nothing_sent, report_pod_problem
 from bevel_tui.platforms.fabric.health.relay import GET_METADATA
 from bevel_tui.platforms.fabric.images import choose_tools_image
-from bevel_tui.platforms.fabric.names import chaincodes, split_by_channel
+from bevel_tui.platforms.fabric.names import chaincodes, channels, find_msp_id, list_stated_ids, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
@@ -30,35 +32,81 @@ from bevel_tui.records.text.shell import kubectl, read_script
 ROLE = "fabric-transaction"
 #: seconds within which every endorsing peer must have the transaction
 PATIENCE = 30
+_LIFECYCLE = "_lifecycle"
+_REFUSED = "ledger-refused-transaction"
+
+
+@dataclass(frozen=True, slots=True)
+class CheckCall:
+    """Who sends the test transaction, where to, and who endorses it."""
+
+    channel: str
+    sender: Organization
+    endorsers: Sequence[Organization]
+    chaincode: Chaincode | None = None
+    """None for a query of `_lifecycle` in a network without chaincodes."""
 
 
 async def prove(network: Network, pods: PodRunner) -> CheckResult:
     """Send the transaction and find it at every endorsing organization. The result is `skipped` if none can be sent."""
+    ours = {o.name for o in network.organizations if o.managed and o.cluster in pods.clusters}
+    calls = list_calls(network, ours)
+    if not calls:
+        return nothing_sent(network, network.clusters[0].name, "no channel has a peer")
+    call = next((call for call in calls if call.sender.name in ours), None)
+    if call is None:
+        senders = ", ".join(dict.fromkeys(call.sender.name for call in calls))
+        reason = f"only {senders} can send a transaction, and this machine cannot reach their clusters"
+        return nothing_sent(network, calls[0].sender.cluster, reason)
+    answer = await pods.run(command(network, call))
+    if problem := answer.problem:
+        result = report_pod_problem(network, call.sender.cluster, problem)
+    else:
+        result = judge(answer.lines, network, call)
+    # Other parties may not have started or joined yet, and an adopted channel can have policies of its own
+    depends_on_others = any(o.name not in ours or o.state == "existing" for o in network.organizations)
+    if call.chaincode is None and depends_on_others and result.code == _REFUSED:
+        skipped = nothing_sent(network, call.sender.cluster, f"it cannot be endorsed in channel {call.channel} yet")
+        return skipped.model_copy(update={"evidence": (result.summary,)})
+    return result
+
+
+def list_calls(network: Network, ours: Container[str]) -> list[CheckCall]:
+    """The possible calls, the best first. `ours` names the organizations in whose namespaces a pod can run."""
     by_name = {organization.name: organization for organization in network.organizations}
     definitions = chain.from_iterable(split_by_channel(network, chaincode) for chaincode in chaincodes(network))
-    calls = [(chaincode, by_name[chaincode.organizations[0]]) for chaincode in definitions]
-    if not calls:
-        return nothing_sent(network, network.clusters[0].name, "the network has no chaincode")
-    ours = [(chaincode, sender) for chaincode, sender in calls if sender.managed and sender.cluster in pods.clusters]
-    if not ours:
-        committers = ", ".join(dict.fromkeys(sender.name for _, sender in calls))
-        reason = f"only {committers} can send a transaction, and this machine cannot reach their clusters"
-        return nothing_sent(network, calls[0][1].cluster, reason)
-    chaincode, sender = min(ours, key=lambda call: not call[0].check)  # one whose call the preset names
-    members = [by_name[name] for name in chaincode.organizations]
-    answer = await pods.run(command(network, chaincode, sender, members))
-    if problem := answer.problem:
-        return report_pod_problem(network, sender.cluster, problem)
-    return judge(answer.lines, network, chaincode, sender, members)
+    calls = []
+    for chaincode in sorted(definitions, key=lambda chaincode: not chaincode.check):
+        members = [by_name[name] for name in chaincode.organizations]
+        calls.append(CheckCall(chaincode.channel or "", members[0], members, chaincode))
+    if calls:
+        return calls
+    for channel in channels(network):
+        members = [by_name[name] for name in channel.participants]
+        own_members = [member for member in members if member.name in ours]
+        # the channel's LifecycleEndorsement policy asks for a majority
+        endorsers = own_members if 2 * len(own_members) > len(members) else members
+        if members:
+            calls.append(CheckCall(channel.name, (own_members or members)[0], endorsers))
+    return sorted(calls, key=lambda call: any(endorser.name not in ours for endorser in call.endorsers))
 
 
-def command(
-    network: Network, chaincode: Chaincode, sender: Organization, members: Sequence[Organization]
-) -> PodCommand:
-    """The pod's command, in the namespace of `sender`."""
+def command(network: Network, call: CheckCall) -> PodCommand:
+    """The pod's command, in the namespace of the sender."""
     planned = Chaincodes(network)
+    sender = call.sender
     namespace = planned.namespace(sender)
-    material = planned.material(sender, "peer0", *planned.endorser_authorities(sender, members))
+    lifecycle = _call_argument(["QueryChaincodeDefinitions", ""])
+    if call.chaincode is None:
+        # Only a chaincode's commit brings the other members' CA certificates into this namespace, so the pod asks the channel
+        ids = list_stated_ids(network)
+        msp_ids = " ".join(f"{member.name}={find_msp_id(ids, member.name)}" for member in call.endorsers)
+        callee = {"CHAINCODE": _LIFECYCLE, "CALL": lifecycle, "MSP_IDS": msp_ids}
+        material = planned.material(sender, "peer0")
+    else:
+        arguments = _call_argument(call.chaincode.check) if call.chaincode.check else ""
+        callee = {"CHAINCODE": call.chaincode.name, "CALL": arguments, "MSP_IDS": ""}
+        material = planned.material(sender, "peer0", *planned.endorser_authorities(sender, call.endorsers))
     for source in material:  # a pod whose files are missing would wait for them
         next(iter(source.values()))["optional"] = True
     return PodCommand(
@@ -74,12 +122,11 @@ def command(
             "CORE_PEER_TLS_ENABLED": "true",
             "CORE_PEER_TLS_ROOTCERT_FILE": "/keys/admin/msp/tlscacerts/tlsca.crt",
             "ORDERERS": " ".join(planned.orderer_addresses(sender)),
-            "CHANNEL": chaincode.channel or "",
-            "CHAINCODE": chaincode.name,
-            "CALL": _call_argument(chaincode.check) if chaincode.check else "",
+            "CHANNEL": call.channel,
+            **callee,
             "METADATA": _call_argument([GET_METADATA]),
-            "LIFECYCLE": _call_argument(["QueryChaincodeDefinitions", ""]),
-            "ENDORSERS": " ".join(f"{member.name}={planned.endorser(member)}" for member in members),
+            "LIFECYCLE": lifecycle,
+            "ENDORSERS": " ".join(f"{member.name}={planned.endorser(member)}" for member in call.endorsers),
             "PATIENCE": str(PATIENCE),
         },
         mounts=(JobVolume("keys", "/keys", {"projected": {"sources": material}}),),
@@ -92,22 +139,23 @@ def _call_argument(arguments: Sequence[str]) -> str:
     return json.dumps({"Args": list(arguments)}).replace("$", "\\u0024")
 
 
-def judge(
-    lines: Sequence[str], network: Network, chaincode: Chaincode, sender: Organization, members: Sequence[Organization]
-) -> CheckResult:
+def judge(lines: Sequence[str], network: Network, call: CheckCall) -> CheckResult:
     """The result from the pod's output."""
+    sender = call.sender
+    members = call.endorsers
+    chaincode = call.chaincode.name if call.chaincode else _LIFECYCLE
     details_by_kind: dict[str, list[str]] = {}
     for kind, details in read_reports(lines):
         details_by_kind.setdefault(kind, []).append(details)
-    target = f"chaincode {chaincode.name} in channel {chaincode.channel}"
+    target = f"chaincode {chaincode} in channel {call.channel}"
     result = partial(CheckResult, id=TRANSACTION, cluster=sender.cluster, target=target)
-    refusal = partial(result, status="failed", code="ledger-refused-transaction")
+    refusal = partial(result, status="failed", code=_REFUSED)
     if "silent" in details_by_kind:
         endorser, _, reason = details_by_kind["silent"][0].partition(" ")
         name, _, address = endorser.partition("=")
         member = next(member for member in members if member.name == name)
         return refusal(
-            summary=f"chaincode {chaincode.name} is not responding at {address}: {reason}",
+            summary=f"chaincode {chaincode} is not responding at {address}: {reason}",
             remedy="Check whether the chaincode is running, and whether the peer can reach it.",
             command=f"{kubectl(network.cluster(member.cluster).context, Chaincodes(network).namespace(member))} get pods",
         )
@@ -116,7 +164,7 @@ def judge(
         callee, _, reason = details_by_kind.get("refused", [f"- {last}"])[0].partition(" ")
         return refusal(
             summary=f"a transaction from {sender.name} was not accepted: {reason}",
-            remedy="Check whether every organization that uses the chaincode has a running peer, and whether the channel has a leader (ledger-channels).",
+            remedy="Check whether every endorsing organization has a running peer, and whether the channel has a leader (ledger-channels).",
             evidence=(f"called: {callee}",),
         )
     return _judge_readings(details_by_kind["sent"][0], details_by_kind.get("read", ()), result, sender, members)

@@ -2,8 +2,24 @@
 # shellcheck disable=SC2046,SC2086,SC2153 # lists of options are split into words, and CALL is in the environment
 set -u
 say() { printf 'bevel-tui: %s\n' "$*"; }
-at() { printf -- '--peerAddresses %s --tlsRootCertFiles /keys/endorsers/%s/msp/cacerts/ca.crt ' "${1#*=}" "${1%%=*}"; }
+at() { printf -- '--peerAddresses %s --tlsRootCertFiles %s/%s/msp/cacerts/ca.crt ' "${1#*=}" "$authorities" "${1%%=*}"; }
 error() { sed -n 's/^Error: //p' | tail -n 1 | sed 's/ - proposal response: .*//' | cut -c 1-400; }
+fetch_config() { peer channel fetch config /tmp/config.block -c "$CHANNEL" >/tmp/error 2>&1; }
+authorities=/keys/endorsers
+if [ -n "$MSP_IDS" ]; then # the endorsers' TLS CA certificates come from the channel's configuration
+  authorities=/tmp/endorsers
+  # an enforcer of NetworkPolicies refuses a new pod until it knows its address
+  fetch_config || { sleep 2; fetch_config; } || { say refused "$CHAINCODE" "$(error < /tmp/error)"; exit 0; }
+  configtxlator proto_decode --type common.Block --input /tmp/config.block > /tmp/config.json
+  for one in $MSP_IDS; do
+    folder=$authorities/${one%%=*}/msp/cacerts
+    mkdir -p "$folder"
+    jq -r --arg msp "${one#*=}" '.data.data[0].payload.data.config.channel_group.groups.Application.groups[].values.MSP.value.config
+      | select(.name == $msp) | (.tls_root_certs + .tls_intermediate_certs)[]' /tmp/config.json |
+      while read -r certificate; do printf '%s' "$certificate" | base64 -d; echo; done > "$folder/ca.crt"
+    [ -s "$folder/ca.crt" ] || { say refused "$CHAINCODE" "${one%%=*} is not a member of channel $CHANNEL"; exit 0; }
+  done
+fi
 everywhere=$(for one in $ENDORSERS; do at "$one"; done)
 name=$CHAINCODE call=$CALL
 if [ -z "$call" ]; then

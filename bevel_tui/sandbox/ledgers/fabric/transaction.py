@@ -3,15 +3,21 @@ receive the block (`platforms.fabric.health.transaction`)."""
 
 from __future__ import annotations
 
+import base64
 import json
 
 from bevel_tui.protobuf import encode
 from bevel_tui.records.restricted_job import MARK
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
+from bevel_tui.sandbox.ledgers.fabric.channels import require_msp
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+
+#: every peer has this chaincode, and a majority of the channel's members must endorse its calls
+_LIFECYCLE = SimulatedDefinition("syscc", 1, False, "")
 
 
 async def simulate(context: PodContext) -> None:
@@ -26,29 +32,33 @@ async def simulate(context: PodContext) -> None:
 
 async def _send_transaction(context: PodContext, name: str, channel_name: str) -> list[str]:
     world, peers = context.world, dict[str, str]()
+    require_msp(context, context.env["CORE_PEER_MSPCONFIGPATH"], "error getting default signer")
+    fetched = await _fetch_authorities(context, channel_name) if context.env["MSP_IDS"] else {}
     for endorser in context.env["ENDORSERS"].split():
         organization, _, address = endorser.partition("=")
-        trust = f"/keys/endorsers/{organization}/msp/cacerts/ca.crt"
+        trust = fetched.get(organization) or context.files.get(
+            f"/keys/endorsers/{organization}/msp/cacerts/ca.crt", b""
+        )
         peers[endorser] = await _connect_node(context, address, trust, "failed to retrieve endorser client")
     channel = world.ledger(Ledgers).channels.get(channel_name)
     if channel is None or any(peer not in channel.peers for peer in peers.values()):
         raise context.fail(f"proposal failed with status: 500 - channel '{channel_name}' not found")
-    if name not in channel.committed:
+    definition = _LIFECYCLE if name == "_lifecycle" else channel.committed.get(name)
+    if definition is None:
         raise context.fail(f"endorsement failure during invoke: chaincode {name} not found")
     for endorser, peer in peers.items():
-        if problem := find_launch_problem(world, name, channel.committed[name], peer):
+        if definition is not _LIFECYCLE and (problem := find_launch_problem(world, name, definition, peer)):
             return [f'silent {endorser} endorsement failure during query: "error in simulation: {problem}"']
     await _connect_orderer(context)
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     if blocks.find_leader(world, channel, orderers) is None:
         raise context.fail("got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
     endorsers = [identify_node(world, peer, blocks.PEER_PORT)[0] for peer in peers.values()]
-    if not is_endorsed(channel, channel.committed[name], endorsers):
+    if not is_endorsed(channel, definition, endorsers):
         raise context.fail("transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
     begun, number = world.clock.now(), channel.height
     arguments = json.loads(context.env["CALL"] or context.env["METADATA"])["Args"]
-    version = channel.committed[name].version
-    transaction = write_call(context, channel, name, arguments, version=version, endorsers=peers.values())
+    transaction = write_call(context, channel, name, arguments, version=definition.version, endorsers=peers.values())
     await world.clock.sleep(1.0)
     lines = [f"sent {transaction} {name}:{arguments[0]} {begun:.2f} {world.clock.now():.2f}"]
     running = blocks.running_nodes(world, blocks.PEER_PORT)
@@ -60,20 +70,51 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
     return lines
 
 
+async def _fetch_authorities(context: PodContext, channel_name: str) -> dict[str, bytes]:
+    """The endorsers' TLS CA certificates, from the configuration that the sender's own peer has."""
+    trust = context.files.get(context.env["CORE_PEER_TLS_ROOTCERT_FILE"], b"")
+    peer = await _connect_node(context, context.env["CORE_PEER_ADDRESS"], trust, "deliver client failed to connect to")
+    channel = context.world.ledger(Ledgers).channels.get(channel_name)
+    if channel is None or peer not in channel.peers:
+        raise context.fail("can't read the block: &{NOT_FOUND}")
+    if context.env["CORE_PEER_LOCALMSPID"] not in channel.members:
+        raise context.fail("can't read the block: &{FORBIDDEN}")
+    authorities = {}
+    for member in context.env["MSP_IDS"].split():
+        organization, _, msp = member.partition("=")
+        if msp not in channel.members:
+            raise context.fail(f"{organization} is not a member of channel {channel_name}")
+        authorities[organization] = await _find_authority(context, channel, msp)
+    return authorities
+
+
+async def _find_authority(context: PodContext, channel: SimulatedChannel, msp: str) -> bytes:
+    """A simulated configuration has only digests, so the certificate comes from the namespace of one of the member's peers."""
+    for peer, node in blocks.running_nodes(context.world, blocks.PEER_PORT).items():
+        if identify_node(context.world, peer, blocks.PEER_PORT)[0] != msp:
+            continue
+        secret = await node.site.client.get(ObjectRef("v1", "Secret", "admin-msp", node.pod["metadata"]["namespace"]))
+        certificate = base64.b64decode(secret["data"]["tlscacerts"]) if secret else b""
+        if certificate and channel.trusts(msp, certificate):
+            return certificate
+    return b""
+
+
 async def _connect_orderer(context: PodContext) -> None:
     """Connect to the first orderer that answers."""
+    trust = context.files.get("/keys/orderer/tls/ca.crt", b"")
     *other_addresses, last_address = context.env["ORDERERS"].split()
     for address in other_addresses:
         try:
-            await _connect_node(context, address, "/keys/orderer/tls/ca.crt", "")
+            await _connect_node(context, address, trust, "")
         except ContainerFailed:
             continue
         return
-    await _connect_node(context, last_address, "/keys/orderer/tls/ca.crt", "orderer client failed to connect to")
+    await _connect_node(context, last_address, trust, "orderer client failed to connect to")
 
 
-async def _connect_node(context: PodContext, address: str, trust: str, purpose: str) -> str:
-    return digest(await context.connect(address, context.files.get(trust, b""), f"{purpose}: {address}"))
+async def _connect_node(context: PodContext, address: str, trust: bytes, purpose: str) -> str:
+    return digest(await context.connect(address, trust, f"{purpose}: {address}"))
 
 
 def _encode_header(number: int) -> str:
