@@ -217,3 +217,10 @@ def test_wizard_asks_only_where_needed(cluster, facts, asked):
     draft.learn(SurveyRow(context="east", server="https://east", **facts))
     fields = [field for group in questions.gateway(draft) for field in group.fields if not field.advanced]
     assert [field.path[-1] for field in fields if str(field.path[-1]).startswith("gateway_")] == asked
+
+
+def test_wizard_names_the_cluster_in_its_question():
+    draft = Draft.of(make_network("haproxy", NODE_PORTS))
+    fields = [field for group in questions.gateway(draft) for field in group.fields]
+    asked = [field.question for field in fields if field.path[-1] == "gateway_service"]
+    assert asked == ["How do connections reach the gateway in east?"]

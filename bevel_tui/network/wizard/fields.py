@@ -77,6 +77,8 @@ class Field:
     example: str = ""
     advanced: bool = False
     whole: bool = True
+    #: the cluster that `question` names, if it is asked once for each cluster
+    cluster: str = ""
 
     @property
     def id(self) -> str:
@@ -86,7 +88,7 @@ class Field:
     @property
     def question(self) -> str:
         """The question of a choice whose values are listed with their help. Empty for other fields."""
-        return find_question(self.path) if self.kind == "choice" else ""
+        return find_question(self.path).format(cluster=self.cluster) if self.kind == "choice" else ""
 
     def describe(self, value: str) -> Label:
         """The label and the help of one of `choices`."""

@@ -116,7 +116,7 @@ def _ask_for_host_names(draft: Draft) -> Iterator[Field]:
     yield _new_switch("names", "Host names")
     if not draft.has_address_names:
         for i, name in enumerate(draft.list_names("clusters")):
-            yield replace(field(("clusters", i, "domain")), label=f"Domain of {name}")
+            yield replace(field(("clusters", i, "domain")), label=f"Domain of {name}", example=f"{name}.example.com")
 
 
 def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
@@ -138,10 +138,12 @@ def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
 def _ask_for_public_address(draft: Draft, index: int) -> Iterator[Field]:
     """Both questions are advanced settings, unless the cluster seems to need them or they have an answer."""
     row = draft.facts(index)
-    service_path, address_path = ("clusters", index, "gateway_service"), ("clusters", index, "gateway_address")
+    service_path = ("clusters", index, "gateway_service")
+    address_path = ("clusters", index, "gateway_address")
     has_node_ports = draft.get(service_path) == "NodePort"
     lacks_balancer = row is not None and row.load_balancer is False
-    yield field(service_path, advanced=not (lacks_balancer or has_node_ports))
+    service = field(service_path, advanced=not (lacks_balancer or has_node_ports))
+    yield replace(service, cluster=draft.list_names("clusters")[index])
     may_be_behind_nat = row is not None and row.has_private_addresses
     yield field(address_path, advanced=not (has_node_ports or may_be_behind_nat or draft.get(address_path)))
 
