@@ -136,12 +136,20 @@ def build_hooks(speed: float) -> Hooks:
         from bevel_tui.ui.deployment.run_screen import DeployScreen
         from bevel_tui.ui.deployment.session import Deployment
 
+        # the wizard may use other clusters by the time the user returns to this run
+        rehearsal = setup.simulated is not None
+        kubeconfig = setup.kubeconfig
+
+        def show_dashboard(app: Any) -> None:
+            setup.use_sandbox(rehearsal)
+            dashboard(app, setup, None)
+
         async def practise(app: Any) -> None:
             from bevel_tui.sandbox.practice import break_something
 
-            if setup.kubeconfig is not None:
-                await break_something(setup.kubeconfig, next(turns))
-                dashboard(app, setup, None)
+            if kubeconfig is not None:
+                await break_something(kubeconfig, next(turns))
+                show_dashboard(app)
                 app.notify(
                     "The cause appears in the dashboard within a few seconds. You can then press a to repair the fault.",
                     title="A fault was injected",
@@ -156,7 +164,6 @@ def build_hooks(speed: float) -> Hooks:
             await start_clusters(network, lambda text: app.notify(text, timeout=60), emit)
             return network
 
-        rehearsal = setup.simulated is not None
         run = Deployment(
             start_clusters=start_local if setup.is_local else None,
             network=setup.aim(network),
@@ -164,7 +171,7 @@ def build_hooks(speed: float) -> Hooks:
             preset=str(setup.saved) if setup.saved is not None else None,
             rehearsal=rehearsal,
             practise=practise if rehearsal else None,
-            watch=lambda app: dashboard(app, setup, None),
+            watch=show_dashboard,
         )
         app.push_screen(DeployScreen(run))
 

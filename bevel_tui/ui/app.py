@@ -41,7 +41,6 @@ if TYPE_CHECKING:
 
     from bevel_tui.ui.deployment.session import Deployment, Session
     from bevel_tui.ui.widgets.dialog import Dialog
-    from bevel_tui.ui.wizard.session import Setup
 
 #: the styles that the start screen does not need. Parsing them takes about 10 ms
 _OTHER_STYLES = ("styles.tcss", "wizard/wizard.tcss", "dashboard/dashboard.tcss")
@@ -331,11 +330,13 @@ class BevelApp(OrderedKeys):
             return
         running = [session for session in self.sessions if session.running]
         # several screens share the same answers: name a loss once
-        lost = list(dict.fromkeys(sentence for screen in self.screen_stack for sentence in _list_losses(screen)))
+        lost = list(
+            dict.fromkeys(sentence for screen in self.screen_stack for sentence in _list_losses(screen, running))
+        )
         if running:
-            self._ask_about_runs(running)
+            self._ask_about_runs(running, lost)
         elif lost:
-            self._ask_about_answers(lost)
+            self._ask_about_losses(lost)
         else:
             self._exit_with_run_code()
 
@@ -343,19 +344,13 @@ class BevelApp(OrderedKeys):
         last = next((s.view.finished for s in reversed(self.sessions) if s.view.finished is not None), None)
         self.exit(last.exit_code if last is not None else 0)
 
-    def _ask_about_answers(self, lost: list[str]) -> None:
+    def _ask_about_losses(self, lost: list[str]) -> None:
         from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
-        from bevel_tui.ui.wizard.saving import PresetSaver
 
-        setups: list[Setup | None] = [getattr(screen, "setup", None) for screen in self.screen_stack]
-        setup = next((each for each in setups if each and each.dirty and each.draft.judge().network), None)
-        first = DialogButton("b", "Back")
-        if setup is not None:
-            first = DialogButton("s", "Save and quit", PresetSaver(self, setup, self._exit_with_run_code).save)
         leave = DialogButton("q", "Quit", self._exit_with_run_code, danger=True)
-        self._quit_dialog = offer_answers(self, "Quit?", "\n".join(lost), first, leave)
+        self._quit_dialog = offer_answers(self, "Quit?", "\n".join(lost), DialogButton("b", "Back"), leave)
 
-    def _ask_about_runs(self, running: list[Session]) -> None:
+    def _ask_about_runs(self, running: list[Session], lost: list[str]) -> None:
         from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
 
         consequence = "Everything in the clusters is kept. The next run resumes from this point."
@@ -364,7 +359,7 @@ class BevelApp(OrderedKeys):
         self._quit_dialog = offer_answers(
             self,
             "Quit?",
-            f"Quitting ends the {_name_runs(running)}.\n\n{consequence}",
+            "\n\n".join((f"Quitting ends the {_name_runs(running)}.", consequence, *lost)),
             DialogButton("k", "Keep watching"),
             DialogButton("f", "Finish the running steps, then quit", partial(self._quit_after_steps, running)),
             DialogButton("n", "Stop now and quit (or press Ctrl+C)", self._quit_now, danger=True),
@@ -388,8 +383,8 @@ async def _wait_for_runs(sessions: list[Session]) -> None:
         await session.ended()
 
 
-def _list_losses(screen: Screen[None]) -> Iterable[str]:
-    """The losses that quitting would cause, one sentence each."""
-    for ask in (getattr(screen, "unsaved", None), getattr(screen, "ends", None)):
+def _list_losses(screen: Screen[None], running: list[Session]) -> Iterable[str]:
+    """The losses that quitting would cause, one sentence each. The question about runs names the simulated clusters itself."""
+    for ask in (getattr(screen, "unsaved", None), None if running else getattr(screen, "ends", None)):
         if ask is not None and (sentence := ask()):
             yield sentence

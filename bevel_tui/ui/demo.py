@@ -1,7 +1,7 @@
 """The demo: the usual screens with one line above them, which says what happens and which key leads on.
 
-It begins in the wizard. When the fault appears, the dashboard stays on the nodes and the guide does not name the cause: the user
-finds it as in a real incident.
+It begins in the wizard's review, one key from the deployment. When the fault appears, the dashboard stays on the nodes and
+the guide does not name the cause: the user finds it as in a real incident.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.widgets.dialog import show_error
+from bevel_tui.ui.wizard.review import ReviewScreen
 from bevel_tui.ui.wizard.start import StartScreen
 
 if TYPE_CHECKING:
@@ -28,7 +29,7 @@ if TYPE_CHECKING:
 Stage = Literal["answering", "deploying", "deployed", "broken", "found", "healed"]
 
 _GUIDE: Mapping[Stage, str] = {
-    "answering": "Demo 1/5: The answers are filled in. Ctrl+N: next step. Ctrl+R: review.",
+    "answering": "Demo 1/5: A Besu network for two simulated clusters. Ctrl+N deploys it.",
     "deploying": "Demo 2/5: bevel-tui deploys the network to two simulated clusters.",
     "deployed": "Demo 2/5: The network works. Ctrl+N breaks something.",
     "broken": "Demo 3/5: Something broke. Why? Press 1 for findings, Enter to open one.",
@@ -67,7 +68,7 @@ class DemoApp(BevelApp):
         self.stage: Stage = "answering"
 
     def on_ready(self) -> None:
-        self._start.open_sandbox(self._answers)
+        self._start.rehearse(self._answers)
         self.set_interval(0.2, self._show_guide)
 
     @property
@@ -81,11 +82,16 @@ class DemoApp(BevelApp):
             return "found"
         return self.stage
 
+    def _describe_stage(self) -> str:
+        if self.stage == "answering" and not isinstance(self.screen, ReviewScreen):
+            return "Demo 1/5: Change what you like. The last step, the review, deploys it."
+        return _GUIDE[self.stage]
+
     def _show_guide(self) -> None:
         if (stage := self._find_stage()) != self.stage:
             self.stage = stage
             self.screen.refresh_bindings()
-        text = _GUIDE[self.stage]
+        text = self._describe_stage()
         for guide in self.screen.query("#guide").results(Static):
             if guide.content != text:
                 guide.update(text)

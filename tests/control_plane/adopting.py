@@ -99,8 +99,8 @@ async def _offered_elsewhere(somebody: Customer, network: Network, namespaces: S
     setup = Setup(kubeconfig=somebody.kubeconfig)
     async with BevelApp(StartScreen(setup, clusters=True)).run_test(size=(120, 40)) as pilot:
         ways = pilot.app.screen.query_one(OptionList)
-        ways.highlighted = ways.get_option_index("adopt")
-        await pilot.press("enter")
+        ways.highlighted = ways.get_option_index("import")
+        await pilot.press("enter", "r")
         async with asyncio.timeout(120):
             while not any(screen.query("#view") for screen in pilot.app.screen_stack):
                 # several networks are in these clusters

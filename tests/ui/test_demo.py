@@ -31,10 +31,6 @@ async def test_the_demo_deploys_breaks_and_heals_a_network():
             frames.append(draw_picture(app, "bevel-tui demo"))
 
     async with running(app, (120, 34)) as pilot:
-        await see("Demo 1/5", "2 of 2 selected", "bevel-west  ● ready")
-        await pilot.press("ctrl+n", "ctrl+n")
-        await see("Demo 1/5", "● HAProxy Ingress")
-        await pilot.press("ctrl+r")
         await see("Demo 1/5", "Ready to deploy")
         await pilot.press("ctrl+n")
         await see("Demo 2/5", "Gateway", "◐")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
@@ -101,9 +100,9 @@ async def test_each_edit_shows_its_own_effect(size, snapshot, monkeypatch, tmp_p
     async with running(app, size) as pilot:
         app.push_screen(SettingsScreen(setup))
         await settle(pilot)
-        await press(pilot, "home", "enter")  # the ledger itself is locked
+        await press(pilot, "slash", *"ledger", "enter", "home", "enter")  # the ledger itself is locked
         assert "cannot change" in find_row(app, " besu ") and app.focused is app.screen.table
-        await press(pilot, "slash", *"period", "enter", "enter", "end", "backspace", "7", "enter")
+        await press(pilot, "escape", "slash", *"period", "enter", "enter", "end", "backspace", "7", "enter")
         assert "→ 7" in find_row(app, "Block period") and "4 validators" in find_row(app, "Block period")
         await press(pilot, "down", "enter", "9", "9", "enter")
         assert "nothing would" in find_row(app, "Empty block period")
@@ -201,13 +200,6 @@ def test_a_new_organization_leaves_the_others_their_validators():
     assert [draft.get(path) for path in paths] == before == [2, 2]
 
 
-async def test_quitting_offers_to_save_the_answers(monkeypatch, tmp_path):
-    app, _ = wizard(monkeypatch, tmp_path, [ready("lab")])
-    async with running(app, (80, 24)) as pilot:
-        await press(pilot, "enter", "ctrl+q", "s", "enter")
-    assert app.return_value == 0 and api.load(str(Path("besu-network.yaml"))).clusters[0].context == "lab"
-
-
 @pytest.mark.parametrize(("size", "least"), [((80, 24), 15), ((140, 40), 16)])
 async def test_many_contexts_get_room_and_dead_ones_come_last(size, least, monkeypatch, tmp_path):
     rows = [replace(DEAD, context=f"gone-{n}") if n % 2 else ready(f"live-{n}") for n in range(1, 51)]
@@ -226,6 +218,7 @@ async def test_space_confirms_the_answer_that_an_arrow_key_has_chosen(keys, monk
         app.push_screen(SettingsScreen(setup))
         await settle(pilot)
         table = app.screen.table
+        table.filter_by("CLI")
         table.move_cursor(row=next(n for n in range(table.row_count) if str(table.get_row_at(n)[1]).strip() == "CLI"))
         await press(pilot, "enter", *keys)
         assert picture(app).count("Whether to run a pod") == 1
@@ -266,7 +259,7 @@ async def test_the_footer_offers_no_search_while_a_field_takes_its_key(monkeypat
 
 
 @pytest.mark.parametrize("size", SIZES)
-async def test_the_start_screen_shows_no_old_state_on_return(size, monkeypatch, tmp_path):
+async def test_the_home_screen_shows_no_old_state_on_return(size, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     recorded = healthy()
     monkeypatch.setattr(start, "_FRESH_FOR", 0)

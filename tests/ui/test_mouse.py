@@ -27,7 +27,7 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
     deployed = Deployed()
     app, setup = wizard(monkeypatch, tmp_path, map(ready, ("oslo", "lima", "rome")), hooks=Hooks(deploy=deployed))
     async with running(app, size) as pilot:
-        await click(pilot, "In your clusters ")
+        await click(pilot, "New network ")
         for box in ("[ ]  oslo", "[ ]  lima", "[ ]  rome", "[x]  lima"):
             await click(pilot, box)
         assert (here(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
@@ -47,7 +47,7 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
 async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_path):
     app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
     async with running(app, (80, 24)) as pilot:
-        await click(pilot, "In your clusters ")
+        await click(pilot, "New network ")
         await click(pilot, "Options")
         before = setup.draft.document()
         await pilot.press("down", "down", "down")

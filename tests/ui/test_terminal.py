@@ -46,7 +46,7 @@ def sandboxes(folder: Path) -> list[Path]:
 
 def start_to_review(screen: Terminal) -> None:
     """The sandbox, and every proposal as it is."""
-    screen.wait("In simulated clusters")
+    screen.wait("New network")
     screen.keys("Enter")
     screen.wait("2 of 2 selected", "● ready")
     for words in (
@@ -232,7 +232,7 @@ class Browser:
 
 def test_in_a_browser_behind_textual_serve(tmp_path: Path) -> None:
     with Browser(tmp_path) as visitor:
-        visitor.wait(b"In simulated clusters")
+        visitor.wait(b"New network")
         visitor.send(b"D", b"\x1bOP")  # F1
         visitor.wait(b"Names for the settings file")
         assert visitor.closed() == 0

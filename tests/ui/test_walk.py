@@ -88,7 +88,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         # a channel and an organization
         await ann.goes_to_network("fabric-network", "5/5 nodes")
         await ann.expect_screen("start", "Manage")
-        await ann.steps("plus", "2")
+        await ann.steps("m", "plus", "2")
         await ann.types("claims")
         await ann.expect_screen("channels", "claims")
         await ann.steps("up", "1", "plus")
@@ -117,7 +117,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
             api.unseal_backup(path.read_bytes(), [key]) for path in (tmp_path / "fabric-network-backup").glob("*.age")
         ]
         assert {backup.organization for backup in backups} == {"supplychain", "carrier", "insurer"}
-        await ann.steps("escape", "U")
+        await ann.steps("escape", "m", "U")
         await ann.expect_screen("restore-asked", "private key")
         await ann.steps("enter", "enter", "enter", "enter")
         await ann.waits_for_task()
@@ -138,7 +138,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
 
         await ann.goes_to_network("5/5 nodes")
         before = (await api.certificates(kubeconfig=setup.kubeconfig)).certificates
-        await ann.presses("R")
+        await ann.steps("m", "R")
         await ann.types("400")
         await ann.presses("enter")
         await ann.expect_screen("renewal-asked", "restart one at a time")
@@ -148,7 +148,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         assert (await api.certificates(kubeconfig=setup.kubeconfig)).certificates[0].left > before[0].left
 
         await ann.goes_to_network()
-        await ann.steps("D", "p")
+        await ann.steps("m", "D", "p")
         await ann.expect_screen("destroy-asked", "--purge-data")
         await ann.types("fabric-network")
         await ann.presses("enter")
@@ -198,13 +198,14 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
         async with running(app, (80, 24)) as pilot:
             ann = Operator(app, pilot)
             await ann.sees("UNKNOWN", "validator-1")  # without checks, no node is asked
-            await ann.presses("E")
-            await ann.sees("cannot change")
+            await ann.steps("m", "E")
+            await ann.sees("more in the search")
             await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
             await ann.sees("1 → 2", "is added")
             await ann.steps("backspace", "ctrl+n")
             await ann.sees("Nothing would change")
-            await ann.steps("escape", "escape", "escape", "C")
+            await ann.steps("escape", "escape", "escape")
+            await app.screen.run_action("manage('close')")  # the menu omits it for a network that is closed already
             await ann.sees("bevel-tui close ")
             await ann.presses("c")
             assert (await ann.waits_for_run(1)).deployment.options.close
@@ -230,7 +231,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             await ann.presses("b")
 
             await ann.goes_to_network(network.name)
-            await ann.presses("C")
+            await app.screen.run_action("manage('close')")
             await ann.sees("Close it")
             await ann.presses("c")
             await ann.waits_for_run(1)
@@ -238,7 +239,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             assert all(past.is_closed(organization) for organization in network.organizations)
 
             await ann.goes_to_network(network.name)
-            await ann.steps("B", "enter", "enter", "w")
+            await ann.steps("m", "B", "enter", "enter", "w")
             await ann.waits_for_task()
             for other in tmp_path.glob("*-backup/*alpha*"):
                 other.unlink()
@@ -249,7 +250,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
                 await asyncio.sleep(0.2)
 
             await ann.goes_to_network(network.name)
-            await ann.steps("U", "enter", "enter", "enter", "enter")
+            await ann.steps("m", "U", "enter", "enter", "enter", "enter")
             await ann.waits_for_task()
             await ann.presses("escape")
             await ann.expect_screen("restored", "installs")

@@ -27,9 +27,7 @@ from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
 from bevel_tui.ui.wizard.step import StepScreen
-from tests.stories import Story
 from tests.ui.contrast import legible
-from tests.ui.runs import Played
 from tests.ui.snapshot import SIZES, picture, running, settle
 from tests.ui.wizard import CLUSTERS, EAST, WEST, Deployed, ready, row, wizard
 
@@ -453,7 +451,7 @@ async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.Mon
     monkeypatch.setattr(api, "look", survey)
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        assert app.screen.query_one(OptionList).highlighted_option.id == "sandbox"
+        assert app.screen.query_one(OptionList).highlighted_option.id == "new"
         await press(pilot, "enter")
         assert here(pilot) == "clusters"
         shows(pilot, "simulated", "[x]")
@@ -483,13 +481,13 @@ async def test_presets_are_opened_by_name_by_path_and_again(monkeypatch: pytest.
     async with running(app, (120, 40)) as pilot:
         await ready_now(pilot)
         ways = app.screen.query_one(OptionList)
-        ways.highlighted = ways.get_option_index("open")
-        await press(pilot, "enter")
+        ways.highlighted = ways.get_option_index("import")
+        await press(pilot, "enter", "p")
         await type_text(pilot, "mine.yaml")
         await press(pilot, "enter")
         assert isinstance(app.screen, Dialog)
         shows(pilot, "mine.yaml at line 2")
-        await press(pilot, "escape", "enter")
+        await press(pilot, "escape", "enter", "p")
         await type_text(pilot, "fabric-ch")
         await press(pilot, "tab", "enter")
         assert here(pilot) == "review"
@@ -509,19 +507,6 @@ async def test_presets_are_opened_by_name_by_path_and_again(monkeypatch: pytest.
         assert load.load("mine.yaml") == api.load("fabric-chaincode")
         await press(pilot, "escape")
         assert here(pilot) == "clusters"
-
-
-async def test_quitting_asks_while_answers_are_in_no_file(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, _setup = wizard(monkeypatch, tmp_path)
-    async with running(app, (80, 24)) as pilot:
-        await two_clusters(pilot)
-        await press(pilot, "ctrl+q")
-        assert isinstance(app.screen, Dialog)
-        shows(pilot, "not saved")
-        await press(pilot, "escape", "ctrl+n")
-        assert here(pilot) == "platform"
-        await press(pilot, "ctrl+c", "q")
-    assert app.return_value == 0
 
 
 def test_the_table_of_clusters_has_the_columns_that_have_room():
@@ -586,8 +571,9 @@ async def test_colon_goes_from_the_start_to_its_entries(monkeypatch, tmp_path) -
         screen = pilot.app.screen
         assert isinstance(screen, StartScreen)
         places = {place.title: place.run for place in screen.places()}
-        assert {"New network: In your clusters", "New network: From a preset"} <= places.keys()
-        places["New network: In your clusters"]()
+        assert {"New network", "Import"} <= places.keys()
+        places["New network"]()
+        await ready_now(pilot)
         await settle(pilot)
         assert "Clusters" in picture(pilot.app)
 
@@ -595,7 +581,7 @@ async def test_colon_goes_from_the_start_to_its_entries(monkeypatch, tmp_path) -
 async def test_down_opens_the_examples_on_a_small_terminal(monkeypatch, tmp_path) -> None:
     app, _setup = wizard(monkeypatch, tmp_path)
     async with running(app, (80, 24)) as pilot:
-        await press(pilot, "down", "enter", "down", "down")
+        await press(pilot, "down", "enter", "p", "down", "down")
         shows(pilot, "path to a file")
         await press(pilot, "enter")
         assert here(pilot) == "review"
@@ -609,16 +595,3 @@ async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) ->
         assert setup.draft.document()["clusters"][1]["existing_gateway"] == {"namespace": "edge", "service": "haproxy"}
         await press(pilot, "down", "down", "space")
         assert "existing_gateway" not in setup.draft.document()["clusters"][1]
-
-
-async def test_answers_of_a_failed_deployment_are_not_dropped_silently(monkeypatch, tmp_path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path)
-    setup.draft.load(api.load("besu-two-clusters"))
-    setup.deployed["besu-two-clusters"] = setup.draft.judge().network
-    async with running(app, (80, 24)) as pilot:
-        app.sessions.append(Played(Story().failed))
-        await app.sessions[0].ended()
-        await press(pilot, "enter")
-        assert isinstance(app.screen, Dialog)
-        await press(pilot, "k")
-        assert setup.draft.get(("name",)) == "besu-two-clusters"

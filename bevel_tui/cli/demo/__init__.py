@@ -39,7 +39,7 @@ PROBE = 5.0
 
 @click.command(cls=help_format.ClickCommand)
 def command() -> int:
-    """Walk through the wizard, deploy to two simulated clusters, find the cause of a fault, and see the network recover.
+    """Deploy a network to two simulated clusters, find the cause of a fault, and see the network recover.
 
     The demo needs no cluster, starts no container and does not use the Internet. Without a terminal, it prints plain text.
 

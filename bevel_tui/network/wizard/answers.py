@@ -119,6 +119,27 @@ class Draft:
         other = Draft() if network is None else Draft.of(network)
         vars(self).update(vars(other), _facts=self._facts)
 
+    def export(self) -> dict[str, Any]:
+        """The answers as plain data for `restore`, including invalid ones. The result is not a copy."""
+        return {
+            "tree": {**self._tree, "organizations": self.organizations},
+            "platform": self._platform,
+            "settings": self._settings,
+            "switches": [[*key, answer] for key, answer in self._switches.items()],
+            "is_new": self.is_new,
+            "has_exposure": self._has_exposure,
+        }
+
+    def restore(self, exported: Mapping[str, Any]) -> None:
+        """Replace all answers with exported ones. The facts about clusters stay."""
+        self.load(None)
+        self._tree = copy.deepcopy(exported["tree"])
+        self._platform = exported["platform"]
+        self._settings = copy.deepcopy(exported["settings"])
+        self._switches = {tuple(key): answer for *key, answer in exported["switches"]}
+        self.is_new = exported["is_new"]
+        self._has_exposure = exported["has_exposure"]
+
     # ------------------------------------------------------------ asking and answering
 
     @property

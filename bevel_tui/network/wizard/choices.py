@@ -1,7 +1,7 @@
-"""Descriptions of platforms and gateways, and the entries of the start screen.
+"""Descriptions of platforms and gateways, and the ways to add a network.
 
-The rules decide which gateways a platform supports; this module only asks them. The first screen imports this module,
-so functions import the Network's models only when they run.
+The rules decide which gateways a platform supports; this module only asks them. Functions import the Network's models
+only when they run, so that the module loads quickly.
 """
 
 from __future__ import annotations
@@ -101,65 +101,21 @@ def _reason_to_refuse(platform: str, gateway: str, clusters: int) -> str | None:
 
 
 class StartEntry(NamedTuple):
-    """An entry of the start screen. `help` fits beside the title; `steps` and `needs` are for the preview."""
+    """A way to add a network. `heading` and `title` together are its name in a list of all ways."""
 
     heading: str
     title: str
     help: str
-    steps: tuple[str, ...]
-    needs: str
-    command: str
 
 
 _NEW, _RUNNING = "New network", "Running network"
-_ANSWER = "Choose a ledger, a gateway and the organizations."
-_WATCH = "Watch the deployment, and see which names and nodes answer."
 
 START_ENTRIES: dict[str, StartEntry] = {
-    "new": StartEntry(
-        _NEW, "In your clusters", "From the contexts of your kubeconfig",
-        ("Select clusters from your kubeconfig.", _ANSWER, "Review the plan. No cluster changes before you confirm it.", _WATCH),
-        "a kubeconfig, and a load balancer for each gateway", "bevel-tui deploy --preset FILE",
-    ),
-    "sandbox": StartEntry(
-        _NEW, "In simulated clusters", "Needs no cluster and no container",
-        ("bevel-tui simulates two clusters on this machine.", _ANSWER, _WATCH, "Break something, and repair it in the dashboard."),
-        "nothing. The clusters stop when you quit", "bevel-tui deploy --preset FILE --sandbox",
-    ),
-    "local": StartEntry(
-        _NEW, "On this machine", "Real nodes in kind clusters",
-        (_ANSWER, "bevel-tui creates two kind clusters, with DNS and load balancers.", _WATCH),
-        "kind, and docker or podman", "bevel-tui deploy --preset FILE --local",
-    ),
-    "open": StartEntry(
-        _NEW, "From a preset", "Your saved answers, or an example",
-        ("Choose a file or an example.", "Review it, and change what you like.", "Deploy it. For a network that runs, you see the changes first."),
-        "a preset; the examples come with bevel-tui", "bevel-tui presets",
-    ),
-    "import": StartEntry(
-        _NEW, "From network.yaml", "The input of Bevel's playbooks",
-        ("Choose the file.", "bevel-tui converts it, and lists what a preset cannot express.", "Review the result, then save or deploy it."),
-        "a network.yaml of Bevel", "bevel-tui import network.yaml",
-    ),
-    "dashboard": StartEntry(
-        _RUNNING, "Open the dashboard", "Find problems, and repair them",
-        ("See whether each ledger takes transactions.", "Follow a problem to its cause, its events and its logs.", "Repair it. Each repair asks first."),
-        "a network that bevel-tui has deployed or adopted", "bevel-tui dashboard",
-    ),
-    "adopt": StartEntry(
-        _RUNNING, "Adopt from another tool", "Deployed with Helm, Flux or Ansible",
-        ("bevel-tui looks for Bevel's releases in your clusters.", "It describes them as a preset, and changes nothing.", "Review the preset, and save it."),
-        "the right to read the releases", "bevel-tui adopt",
-    ),
-    "restore": StartEntry(
-        _RUNNING, "Restore a backup", "Keys and data, also into a new cluster",
-        ("Choose the backup and its key.", "bevel-tui restores the organization's keys and volumes.", "Review the changes, then deploy its nodes."),
-        "a backup, and its private key", "bevel-tui restore FILE --key KEY-FILE",
-    ),
-    "demo": StartEntry(
-        "New to bevel-tui?", "Take the tour", "Deploy, break and repair a network",
-        ("Walk through the wizard, whose answers are filled in.", "Deploy to two simulated clusters.",
-         "Something breaks. Find the cause in the dashboard.", "Remove the cause, and watch the network recover."),
-        "nothing but a few minutes", "bevel-tui demo",
-    ),
-}  # fmt: skip
+    "new": StartEntry(_NEW, "In your clusters", "From the contexts of your kubeconfig"),
+    "sandbox": StartEntry(_NEW, "In simulated clusters", "Needs no cluster and no container"),
+    "local": StartEntry(_NEW, "On this machine", "Real nodes in kind clusters"),
+    "open": StartEntry(_NEW, "From a preset", "Your saved answers, or an example"),
+    "import": StartEntry(_NEW, "From network.yaml", "The input of Bevel's playbooks"),
+    "adopt": StartEntry(_RUNNING, "Adopt from another tool", "Deployed with Helm, Flux or Ansible"),
+    "restore": StartEntry(_RUNNING, "Restore a backup", "Keys and data, also into a new cluster"),
+}

@@ -36,6 +36,7 @@ _LABELS = {
     "key_algorithm": "TSIG algorithm",
     "key_name": "TSIG key name",
     "managed": "You deploy it",
+    "msp_id": "MSP ID",
     "oci": "OCI registry",
     "p2p_ports": "P2P ports",
     "public_ip": "Public IPv4",

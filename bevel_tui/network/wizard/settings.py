@@ -15,7 +15,9 @@ from bevel_tui.network.wizard import questions, tables
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.fabric.names import find_msp_id
 
 #: the sections whose settings are edited most often come first
 _ORDER = ("platform", "organizations", "services", "gateway", "clusters")
@@ -32,6 +34,14 @@ class Setting:
     field: Field
     text: str
     is_table: bool = False
+
+    @property
+    def is_common(self) -> bool:
+        """Whether operators often change it: a main question or a setting of the ledger, but no name or location."""
+        path = self.field.path
+        if path[-1] in ("name", "cluster", "domain") or (path[0] == SWITCH and path[1] in ("keys", "names")):
+            return False
+        return not self.field.advanced or (path[:-1] == ("platform",) and self.field.kind != "secret")
 
 
 def list_settings(draft: Draft) -> dict[str, Setting]:
@@ -54,6 +64,22 @@ def list_settings(draft: Draft) -> dict[str, Setting]:
 def _show_value(draft: Draft, field: Field) -> str:
     text = draft.show(field)
     return field.describe(text).title if field.kind == "choice" else text
+
+
+def describe_default(running: Draft, setting: Setting) -> str:
+    """The value that a running network has for a setting that its preset omits."""
+    field = setting.field
+    network = running.judge().network
+    if network is None or field.kind in ("list", "map"):
+        return "none" if setting.is_table else "default"
+    match field.path:
+        case ("organizations", int(index), "namespace"):
+            return namespace_of(network, network.organizations[index])
+        case ("organizations", int(index), _, "msp_id"):
+            return find_msp_id({}, network.organizations[index].name)
+        case ("organizations", _, _, _) | ("platform", _) if field.kind == "secret":
+            return "generated" if resolve_defaults(network).has_current_defaults else "default"
+    return "default"
 
 
 def find_lock(running: Draft, field: Field) -> str:

@@ -18,7 +18,9 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import YamlPath
 
 #: the fields of an entry that are columns of its table. The others are advanced settings
-_MAIN_FIELDS = frozenset({"name", "participants", "version", "sequence", "channel", "url", "image", "attributes"})
+_MAIN_FIELDS = frozenset(
+    {"name", "participants", "version", "sequence", "channel", "source", "registry", "url", "image", "attributes"}
+)
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,11 +1,12 @@
-"""The step Clusters: all contexts of the kubeconfig, and the name of each selected cluster."""
+"""The step Clusters: where they come from, their contexts, and the name of each selected cluster."""
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterable
 from contextlib import aclosing
 from dataclasses import replace
-from typing import ClassVar
+from typing import ClassVar, cast
 
 from rich.text import Text
 from textual import events, on, work
@@ -17,13 +18,18 @@ from textual.message import Message
 from textual.widgets import DataTable, Static
 
 from bevel_tui import api
+from bevel_tui.network.wizard.choices import START_ENTRIES
+from bevel_tui.network.wizard.labels import Label
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
+from bevel_tui.ui.widgets.choice import Choice, move_focus
+from bevel_tui.ui.widgets.dialog import show_errors, show_waiting
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.table import Table
 from bevel_tui.ui.wizard.context_rows import column_widths, context_cells, context_details
+from bevel_tui.ui.wizard.drafts import Source
 from bevel_tui.ui.wizard.preview import BESIDE_FROM
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
@@ -34,6 +40,13 @@ from bevel_tui.views.text_filter import is_match
 _TOGETHER = 0.05
 #: the widths of a step and of the preview with the margins, as in wizard.tcss
 _PAGE, _PREVIEW = 150, 41
+_SOURCES = {"own": START_ENTRIES["new"], "local": START_ENTRIES["local"], "simulated": START_ENTRIES["sandbox"]}
+
+
+class SourceChoice(Choice):
+    """Where the clusters come from."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("down", "screen.focus_contexts", show=False, id="form.down")]
 
 
 class ContextTable(Table):
@@ -41,6 +54,13 @@ class ContextTable(Table):
 
     class Ticked(Message):
         """The user wants to select or deselect the context under the cursor."""
+
+    def action_cursor_up(self) -> None:
+        """From the first row, go to the choice above the table."""
+        if self.cursor_row > 0:
+            super().action_cursor_up()
+        else:
+            move_focus(self, -1)
 
     def on_click(self, event: events.Click) -> None:
         """Move the cursor to the clicked row, and tick it."""
@@ -73,8 +93,21 @@ class ClustersScreen(StepScreen):
         self._widths: dict[str, int] = {}
         #: contexts at the end of the table, because they do not answer
         self._sunk: set[str] = set()
+        self._switching = asyncio.Lock()
+
+    def _list_sources(self) -> list[str]:
+        """A running network stays in its clusters."""
+        hooks = self.setup.hooks
+        if self.draft.find_answer(("name",)) in self.setup.deployed:
+            return []
+        return ["own", *(["local"] if hooks.deploy else []), *(["simulated"] if hooks.sandbox else [])]
 
     def content(self) -> ComposeResult:
+        if len(sources := self._list_sources()) > 1:
+            choice = SourceChoice(sources, self.setup.source, describe=_describe_source, id="source")
+            yield with_help(
+                choice, "Press Left or Right to choose where the network runs. Your other answers are kept."
+            )
         with Vertical(id="split"):
             yield with_help(
                 ContextTable(id="contexts", title=Content.styled(self.section.sentence, "bold")),
@@ -85,22 +118,26 @@ class ClustersScreen(StepScreen):
             yield Card("", Static("", id="about"), Form(self.draft), id="side")
 
     def on_mount(self) -> None:
-        table = self.table
-        table.refill = self._filter_contexts
+        self.table.refill = self._filter_contexts
+        self._load_contexts()
+        self.set_focus(self.table)
+
+    def _load_contexts(self) -> None:
         refused = _NOTHING
         try:
-            self._learn_contexts()
+            if self.setup.source != "local":
+                self._learn_contexts()
         except BevelError as error:
             refused = Content(format_error(error))
         self.setup.add_unknown()
         if len(self.setup.rows) == 1 and not self.draft.contexts:
-            self.draft.pick(list(self.setup.rows))
+            self.setup.preselect(list(self.setup.rows))
         self._sunk = self._find_dead_contexts()
         self._fill_table(self._choose_columns())
-        self.set_focus(table)
         if self.draft.contexts:
             self.select_entry(self._focus if self._focus is not None and len(self._focus) > 1 else ("clusters", 0))
-        if not table.row_count:
+        if not self.table.row_count:
+            self.query_one("#side").border_title = None
             self.query_one("#about", Static).update(refused)
         self.call_after_refresh(self._survey_if_needed)
 
@@ -164,6 +201,42 @@ class ClustersScreen(StepScreen):
     def table(self) -> Table:
         """The contexts."""
         return self.query_one("#contexts", Table)
+
+    # ------------------------------------------------------------ the source
+
+    def on_choice_changed(self, event: Choice.Changed) -> None:
+        if isinstance(event.choice, SourceChoice):
+            self._switch_source(event.choice)
+
+    @work(group="source")
+    async def _switch_source(self, choice: SourceChoice) -> None:
+        """Follow the choice. The user may change it again while the simulated clusters start."""
+        async with self._switching:
+            source = cast("Source", choice.value)
+            if source == self.setup.source:
+                return
+            self.workers.cancel_group(self, "survey")
+            self._news.clear()
+            with show_errors(self.app), show_waiting(self.app, "Starting the simulated clusters..."):
+                await self.setup.choose_source(source)
+            if choice.value == source:
+                choice.show(self.setup.source)  # it differs after an error
+            self._load_contexts()
+            await self.answered(())
+
+    def on_choice_accepted(self, event: Choice.Accepted) -> None:  # type: ignore[override]
+        event.prevent_default()
+        self.action_focus_contexts()
+
+    def action_focus_contexts(self) -> None:
+        self.set_focus(self.table)
+
+    def on_screen_resume(self) -> None:
+        """Follow the review, which can switch to simulated or local clusters."""
+        for choice in self.query(SourceChoice):
+            if choice.value != self.setup.source and not self._switching.locked():
+                choice.show(self.setup.source)
+                self._load_contexts()
 
     # ------------------------------------------------------------ the survey
 
@@ -318,6 +391,8 @@ class ClustersScreen(StepScreen):
 
     def complaint(self) -> str | None:
         """Require at least one cluster, and valid answers for all selected ones."""
+        if self._switching.locked():
+            return "The simulated clusters are still starting."
         if not self.draft.clusters:
             return _NONE_SELECTED if self.table.row_count else _PLAIN_NOTHING
         if message := super().complaint():
@@ -335,10 +410,14 @@ class ClustersScreen(StepScreen):
                     return
 
 
+def _describe_source(source: str) -> Label:
+    return Label(_SOURCES[source].title, _SOURCES[source].help)
+
+
 _NONE_SELECTED = "Select at least one cluster: click its box, or press Space on its row."
-_PLAIN_NOTHING = "Your kubeconfig has no contexts. Set KUBECONFIG, or go back (Esc) and try simulated clusters."
+_PLAIN_NOTHING = "Your kubeconfig has no contexts. Set KUBECONFIG, or choose simulated clusters above the list."
 _NOTHING = Content.assemble(
     ("No clusters were found.\n\n", "bold"),
     "bevel-tui reads the files listed in KUBECONFIG, or ~/.kube/config. "
-    "To try bevel-tui without a cluster, press Esc and choose simulated clusters.",
+    "To try bevel-tui without a cluster, choose simulated clusters above.",
 )

@@ -1,4 +1,4 @@
-"""The start screen's ways that begin with complete answers: a preset, Bevel's network.yaml, or a network of another tool.
+"""The home screen's imports, which begin with complete answers: a preset, Bevel's network.yaml, or a network of another tool.
 
 Each one opens the review, with the first step below it.
 """
@@ -21,7 +21,7 @@ from bevel_tui.ui.wizard.step import screen_of
 
 _ADOPTION = (
     "You can adopt networks that Helm, Flux, Argo CD or Bevel's playbooks have deployed. With Argo CD, the kubeconfig also needs a "
-    "context for its cluster. The start screen lists the networks of bevel-tui."
+    "context for its cluster. The home screen lists the networks of bevel-tui."
 )
 
 
@@ -33,11 +33,12 @@ def _open_review(app: App[int], setup: Setup, title: str = "", notes: str = "") 
 
 
 def ask_for_preset(app: App[int], setup: Setup) -> None:
-    """Offer the presets of the current folder and the shipped ones, and open the chosen one."""
-    offers = {}
+    """Offer the recent presets, those of the current folder and the shipped ones, and open the chosen one."""
+    recent = setup.recent.paths() if setup.recent is not None else ()
+    offers = {path.name if path.parent == Path.cwd() else str(path): "Recently used." for path in recent}
     for path in sorted((*Path().glob("*.yaml"), *Path().glob("*.yml"))):
         if _is_preset(path):
-            offers[path.name] = "Your preset in this folder."
+            offers.setdefault(path.name, "Your preset in this folder.")
     offers |= {name: shipped.about(name) for name in shipped.names()}
     show_dialog(app, FileDialog("Open a preset", "", saving=False, names=offers), partial(open_preset, app, setup))
 

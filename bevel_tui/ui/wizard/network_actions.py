@@ -1,4 +1,4 @@
-"""What a user can do with a running network from the start screen and the dashboard: ask, confirm, and call `api`.
+"""What a user can do with a running network from the home screen and the dashboard: ask, confirm, and call `api`.
 
 No preset file is needed, because the clusters store the preset. Each action shows the command that does the same.
 """
@@ -21,7 +21,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.deployment.run_screen import DeployScreen
-from bevel_tui.ui.deployment.session import Deployment, get_host
+from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.network_keys import MENU
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.widgets.choice import ChoiceList
@@ -57,18 +57,6 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.session import Setup
 
 _DAY = 86400
-
-
-def confirm_discard(app: App[int], setup: Setup, go_on: Callable[[], None]) -> None:
-    """Call `go_on`, which replaces the wizard's answers. Ask first if they are neither saved nor deployed."""
-    runs = [session.view for session in get_host(app).sessions if session.view.command == "deploy"]
-    has_failed = bool(runs) and (runs[-1].finished is None or runs[-1].finished.outcome not in ("ok", "unreachable"))
-    if not setup.dirty or (setup.draft.judge().network in setup.deployed.values() and not has_failed):
-        go_on()
-        return
-    text = f"The wizard has unsaved answers for {setup.draft.get(('name',))}."
-    keep = DialogButton("k", "Keep them, and return to them", lambda: app.push_screen(screen_of("review", setup)))
-    offer_answers(app, "Discard your answers?", text, keep, DialogButton("d", "Discard them", go_on, danger=True))
 
 
 class NetworkActions:
@@ -107,14 +95,10 @@ class NetworkActions:
 
     def _load_answers(self, show: Callable[[], object]) -> None:
         """Make the network's preset the wizard's answers, then call `show`."""
-
-        def load() -> None:
-            path = self._find_preset()
-            self._setup.begin(api.load(str(path)) if path is not None else self._network, path)
-            self._setup.deployed[self._name] = self._network
-            show()
-
-        confirm_discard(self._app, self._setup, load)
+        path = self._find_preset()
+        self._setup.begin(api.load(str(path)) if path is not None else self._network, path)
+        self._setup.deployed[self._name] = self._network
+        show()
 
     def add(self) -> None:
         """Ask what to add, and open its questions above the review."""
@@ -278,7 +262,13 @@ class NetworkActions:
         """Deploy the preset that the clusters store. If that has effects on what runs, ask first."""
         self._start(self._deploy_stored("Resume", self._setup.make_options()), "preview")
 
-    async def _deploy_stored(self, verb: str, options: RunOptions, text: str = "") -> None:
+    def _show_records(self) -> None:
+        """Continue the deployment that waits for DNS records. The user has already confirmed what it adds."""
+        self._start(self._deploy_stored("Resume", self._setup.make_options(), confirms_notes=False), "preview")
+
+    async def _deploy_stored(
+        self, verb: str, options: RunOptions, text: str = "", *, confirms_notes: bool = True
+    ) -> None:
         """Without a text and without effects, there is nothing to confirm."""
         with show_waiting(self._app, f"Comparing {self._name} with its preset..."):
             deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
@@ -291,7 +281,7 @@ class NetworkActions:
         watch = None if dashboard is None else lambda app: dashboard(app, self._setup, deployed)
         run = Deployment(network=deployed, options=replace(options, shown=preview.shown), watch=watch)
         start = partial(self._open_run, run)
-        if text or preview.effects:
+        if text or any(confirms_notes or effect.kind != "note" for effect in preview.effects):
             effects = "\n".join(map(clean, list_effect_lines(preview)))
             yes = DialogButton(verb[0].lower(), f"{verb} it", start, danger=True)
             offer_answers(self._app, f"{verb} {self._name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
@@ -362,8 +352,10 @@ class NetworkActions:
         return [DialogButton(*MENU[verb], getattr(self, verb)) for verb in verbs]
 
     def _list_ways_to_resume(self, state: NetworkState) -> list[DialogButton]:
-        label = "Resume: show the records" if state.name == "waiting" else "Resume: deploy its last preset"
-        answers = [DialogButton("r", label, self.resume), *self._list_answers("edit")]
+        resume = DialogButton("r", "Resume: deploy its last preset", self.resume)
+        if state.name == "waiting":
+            resume = DialogButton("r", "Resume: show the records", self._show_records)
+        answers = [resume, *self._list_answers("edit")]
         if state.name == "stopped":
             return [*answers, DialogButton("p", "Purge: delete its ledger data and keys", self.purge, danger=True)]
         return answers + self._list_answers("back_up", "restore", "destroy")

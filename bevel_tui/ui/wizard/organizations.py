@@ -151,7 +151,8 @@ class OrganizationsScreen(StepScreen):
         for root in tables.list_entries(self.draft, self._list):
             for problem in self.draft.judge().at(root):
                 if root != selected and problem.severity == "error":
-                    yield draw_complaint(problem, f"{tables.name_entry(self.draft, root)}: ")
+                    prefix = f"{tables.name_entry(self.draft, root)}: "
+                    yield draw_complaint(problem, "" if problem.message.startswith(prefix) else prefix)
 
     def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
         self.query_one(Form).focus_first()

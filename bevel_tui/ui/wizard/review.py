@@ -9,7 +9,7 @@ import asyncio
 from contextlib import aclosing, suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, ClassVar, Literal
+from typing import TYPE_CHECKING, ClassVar, Literal, cast
 
 from textual import work
 from textual.app import ComposeResult
@@ -41,7 +41,6 @@ from bevel_tui.ui.wizard.step import StepScreen, screen_of
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.confirmation_text import size, targets
 from bevel_tui.views.effects import list_needed_names
-from bevel_tui.views.network_drawings import describe_draft
 from bevel_tui.views.problems import format_error
 from bevel_tui.views.review_changes import PresetComparison, draw_comparison
 from bevel_tui.views.state_labels import plural
@@ -50,6 +49,7 @@ from bevel_tui.views.text_width import Canvas
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.plan_diff import Preview
+    from bevel_tui.ui.deployment.session import RunHost
 
 #: width in cells from which a preset is shown with comments
 _COMMENTED = 120
@@ -132,6 +132,9 @@ class ReviewScreen(StepScreen):
         if unsurveyed and self.setup.is_running:  # opened from the clusters, without the first step
             self.run_worker(self._survey(unsurveyed), name="survey", group="survey")
 
+    def on_unmount(self) -> None:
+        self.setup.remove_deployed_drafts(cast("RunHost", self.app).sessions)
+
     async def _survey(self, contexts: list[str]) -> None:
         with suppress(BevelError):  # the comparison reports it
             async with aclosing(api.look(self.setup.kubeconfig, contexts)) as rows:
@@ -176,12 +179,15 @@ class ReviewScreen(StepScreen):
             )
         if self.setup.is_running:
             return Content.styled(f"Network {judgement.network.name} exists. A deployment applies the changes.", "bold")
-        nodes = [node for box in describe_draft(self.draft).clusters for node in box.nodes]
+        # as in a running network, a node is an organization's release with an endpoint, so CAs count too
+        nodes = {(each.organization, each.release) for each in api.plan(judgement.network).endpoints}
         counts = (
             f"{plural(len(nodes), 'node')} of {plural(len(self.draft.organizations), 'organization')} "
             f"in {plural(len(self.draft.clusters), 'cluster')}"
         )
-        warning_count = len(judgement.problems) + len(self._list_warnings(judgement.network))
+        warning_count = len(
+            {*(problem.message for problem in judgement.problems), *self._list_warnings(judgement.network)}
+        )
         warnings = f" {plural(warning_count, 'warning')}." if warning_count else ""
         badge = (" ✓ Ready to deploy ", "bold $background on $success")
         return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"))
@@ -320,14 +326,15 @@ class ReviewScreen(StepScreen):
         return plan_summary.draw_summary(plan, api.footprint(plan), warnings, width, simulated=self.setup.is_simulated)
 
     def _list_warnings(self, network: Network) -> list[str]:
-        """What may go wrong although the answers are valid."""
+        """The plan's notes, which `deploy` prints too, and what the clusters may be missing."""
         draft = self.draft
         rows = {name: draft.facts(index) for index, name in enumerate(draft.list_names("clusters"))}
         state, trials = judge_version(draft)
-        doubts = plan_summary.list_doubts(api.footprint(api.plan(network)), rows)
+        plan = api.plan(network)
+        warnings = [*plan.notes, *plan_summary.list_doubts(api.footprint(plan), rows)]
         if state == "warning" and not self.setup.is_simulated:
-            doubts.insert(0, f"{PLATFORMS[draft.platform].title}: {trials}")
-        return doubts
+            warnings.insert(0, f"{PLATFORMS[draft.platform].title}: {trials}")
+        return warnings
 
     # ------------------------------------------------------------ deploying
 
@@ -378,7 +385,9 @@ class ReviewScreen(StepScreen):
         simulated, parts = self.setup.is_simulated, self._describe_deployment()
         answers = [DialogButton("d", "Deploy", self._start_deployment, danger=not simulated)]
         if self.setup.dirty:
-            parts.append("Your answers are not saved yet. With a preset, you can repeat the deployment on any machine.")
+            parts.append(
+                "You have not saved a preset yet. With a preset, you can repeat the deployment on any machine."
+            )
             save = DialogButton("s", "Save the preset, then deploy", partial(self.action_save, self._start_deployment))
             answers = [save, answers[0]._replace(label="Deploy without saving")]
         # simulated clusters cannot be harmed, so deploying is the first answer
@@ -434,8 +443,7 @@ class ReviewScreen(StepScreen):
         network = self.draft.judge().network
         deploy = self.setup.hooks.deploy
         if network is not None and deploy is not None:
-            self.draft.load(network)  # proposals would avoid the names of the network that runs from now on
-            self.setup.deployed[network.name] = self.draft.judge().network or network
+            self.setup.submit(network)
             comparison = self._comparison
             self.setup.shown = comparison.preview.shown if isinstance(comparison, PresetComparison) else None
             self._compared = None

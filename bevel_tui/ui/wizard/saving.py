@@ -1,4 +1,4 @@
-"""Saves the wizard's answers, with the questions that this needs. The steps, the settings and the quit dialog share it."""
+"""Saves the wizard's answers, with the questions that this needs. The steps and the settings share it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The settings of a running network: one table that can be searched, with the effect of each edit beside it.
+"""The settings of a running network: the common ones that can change, with the effect of each edit. The search finds all.
 
 Each edit is compared with the clusters on its own, so that its row shows what this edit causes. The review has the sum.
 """
@@ -20,7 +20,7 @@ from textual.widgets import DataTable, Static
 from bevel_tui import api
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.questions import FieldGroup
-from bevel_tui.network.wizard.settings import Setting, find_lock, list_settings
+from bevel_tui.network.wizard.settings import Setting, describe_default, find_lock, list_settings
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
@@ -107,7 +107,8 @@ class SettingsScreen(BaseScreen):
         self._lasting_effects: dict[tuple[str, str], list[tuple[str, str]]] = {}
 
     def body(self) -> ComposeResult:
-        table = SettingsTable(*_COLUMNS, id="settings", title="Answers")
+        table = SettingsTable(*_COLUMNS, id="settings", title="Settings")
+        table.refill = self._draw
         yield with_help(table, "\n\nThe settings of the running network. Nothing changes until you review and deploy.")
         yield Card("", Form(self.setup.draft), Static(id="about"), id="setting")
 
@@ -120,7 +121,6 @@ class SettingsScreen(BaseScreen):
         self.header.network, self.header.simulated = self._network_name, self._simulated
         self.set_focus(self.table)
         self._draw()
-        self.table.move_cursor(row=next(row for row, key in enumerate(self._settings) if not self._is_locked(key)))
 
     def on_screen_resume(self) -> None:
         """Follow the changes of other screens. After a deployment, the edits are what runs."""
@@ -142,6 +142,7 @@ class SettingsScreen(BaseScreen):
         self._settings, self._effects = list_settings(self.setup.draft), dict(self._lasting_effects)
         self._draw()
         self._compare_edits()
+        self.setup.keep_draft("review")
 
     def _list_edits(self) -> list[str]:
         return [key for key in self._settings if self._is_edited(key)]
@@ -155,25 +156,40 @@ class SettingsScreen(BaseScreen):
         widths = [max(6, min(int(room * share), int(90 * share))) for share in _COLUMNS.values()]
         widths[-1] = max(6, room - sum(widths[:-1]))
         edits = self._list_edits()
-        rows = [(key, self._draw_row(key)) for key in self._settings]
+        rows = [(key, self._draw_row(key)) for key in self._settings if self._is_listed(key)]
         for _, cells in rows:
             for cell, width in zip(cells, widths, strict=True):
                 cell.truncate(width, overflow="ellipsis", pad=True)
         self.table.fill(rows)
-        self.table.border_subtitle = plural(len(edits), "change") if edits else ""
+        hidden = len(self._settings) - len(rows)
+        facts = (plural(len(edits), "change") if edits else "", f"{hidden} more in the search" if hidden else "")
+        self.table.border_subtitle = " · ".join(filter(None, facts))
         self._describe_selected()
+
+    def _is_listed(self, key: str) -> bool:
+        """During a search, the table filters all settings itself."""
+        if self.table.pattern or self._list_notes(key) or (self._edit is not None and self._edit.key == key):
+            return True
+        return self._settings[key].is_common and not self._is_locked(key)
+
+    def _describe_default(self, key: str) -> str:
+        running = self._running_settings.get(key)
+        return "default" if running is None else describe_default(self._running_draft, running)
 
     def _draw_row(self, key: str) -> tuple[Text, ...]:
         setting, kind = self._settings[key], "dim" if self._locks.get(key) else ""
         value = self._running_settings.get(key, setting).text if key in self._former else setting.text
         if self._is_edited(key):
-            value, kind = f"{value or 'none'} → {setting.text or 'none'}", "bold"
+            value, kind = (
+                f"{value or self._describe_default(key)} → {setting.text or self._describe_default(key)}",
+                "bold",
+            )
         notes = self._list_notes(key)
         effect = plain_cell("cannot change" if self._locks.get(key) else "", "dim")
         if notes:
             sign = notes[0][0]
             effect = plain_cell(f"{sign} {'; '.join(text for _, text in notes)}".removeprefix("• "), _STYLES[sign])
-        value_cell = plain_cell(value, kind) if value else plain_cell("not set", "dim")
+        value_cell = plain_cell(value, kind) if value else plain_cell(self._describe_default(key), "dim")
         return plain_cell(setting.owner, "dim"), plain_cell(setting.field.label, kind), value_cell, effect
 
     def _list_notes(self, key: str) -> list[tuple[str, str]]:
@@ -214,11 +230,8 @@ class SettingsScreen(BaseScreen):
 
     @work(exclusive=True, group="locks")
     async def _find_locks(self) -> None:
-        visible_rows = self.app.size.height
-        for count, key in enumerate(list(self._settings), 1):
+        for key in list(self._settings):
             self._is_locked(key)
-            if count == visible_rows:
-                self._draw()
             await asyncio.sleep(0)  # each one validates the preset, and keys must not wait for all
         self._draw()
 

@@ -1,7 +1,6 @@
-"""The start screen. It imports little, so that it appears quickly.
+"""The home screen: the user's networks and drafts, and the ways to add one. It imports little, so that it appears quickly.
 
-After the first frame it watches the kubeconfig's clusters, and lists their networks as they answer. If there is no
-kubeconfig, it offers simulated clusters first.
+After the first frame it watches the kubeconfig's clusters and the simulated ones, and lists their networks as they respond.
 """
 
 from __future__ import annotations
@@ -9,11 +8,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from importlib import import_module
-from pathlib import Path
 from time import monotonic
-from typing import TYPE_CHECKING, ClassVar, cast
+from typing import TYPE_CHECKING, ClassVar, NamedTuple, cast
 
 from textual import events, on, work
 from textual.app import ComposeResult
@@ -23,7 +22,6 @@ from textual.content import Content
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
-from bevel_tui.network.wizard.choices import START_ENTRIES, StartEntry
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.base import BaseScreen
@@ -31,14 +29,15 @@ from bevel_tui.ui.network_keys import MANAGE, VERBS
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.options import DescribedOptions
-from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
+from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.operations.watch.watch import Watching
-    from bevel_tui.ui.deployment.session import RunHost
+    from bevel_tui.ui.deployment.session import RunHost, Session
     from bevel_tui.ui.widgets.lines import Lines
+    from bevel_tui.ui.wizard.drafts import Source, StoredDraft
     from bevel_tui.ui.wizard.network_actions import NetworkActions
     from bevel_tui.views.dashboard.network_list import NetworkSummary
 
@@ -50,7 +49,54 @@ _LOGO = """\
 ┣┻┓┣╸ ┃┏┛┣╸ ┃  ╺━╸ ┃ ┃ ┃┃
 ┗━┛┗━╸┗┛ ┗━╸┗━╸    ╹ ┗━┛╹"""
 #: cells for the title of an entry that has its help beside it
-_TITLE_WIDTH = 26
+_TITLE_WIDTH = 17
+
+
+class _Entry(NamedTuple):
+    """`help` fits beside the title; `details` are for the preview."""
+
+    sign: str
+    title: str
+    help: str
+    details: tuple[str, ...]
+
+
+_ENTRIES = {
+    "new": _Entry(
+        "+", "New network", "In your clusters, on this machine, or simulated",
+        ("Choose the clusters, a ledger, a gateway and the organizations.",
+         "No cluster changes before you confirm the review.", "Your answers are kept as a draft when you quit."),
+    ),
+    "import": _Entry(
+        "↓", "Import", "A preset, a network.yaml, a backup, a running network",
+        ("Open your own preset or an example, or convert Bevel's network.yaml.",
+         "Restore a backup, or adopt a network from Helm, Flux or Ansible."),
+    ),
+    "demo": _Entry(
+        "?", "Take the tour", "Deploy, break and repair a simulated network",
+        ("Deploy a network to two simulated clusters, and find the cause of a fault.",
+         "The tour takes a few minutes, and needs no cluster and no container."),
+    ),
+}  # fmt: skip
+#: the key and the label of each import
+_IMPORTS = {
+    "open": ("p", "A preset: your own, or an example"),
+    "import": ("n", "A network.yaml of Bevel's playbooks"),
+    "restore": ("b", "A backup"),
+    "adopt": ("r", "A running network from Helm, Flux or Ansible"),
+}
+
+
+class _ListedNetwork(NamedTuple):
+    """`run` is the run of this application that is changing the network."""
+
+    summary: NetworkSummary
+    is_in_sandbox: bool
+    run: Session | None = None
+
+    @property
+    def enter_label(self) -> str:
+        return self.summary.enter_label if self.run is None else "Show the run"
 
 
 class StartList(DescribedOptions):
@@ -66,29 +112,37 @@ class StartList(DescribedOptions):
             self.highlighted = index
 
 
-def _make_heading(title: str, *, is_first: bool) -> Option:
-    return Option(Content.styled(title if is_first else f"\n{title}", "bold $primary"), disabled=True)
+def _make_heading(title: str) -> Option:
+    return Option(Content.styled(title, "bold $primary"), disabled=True)
 
 
 class StartScreen(BaseScreen):
-    """Offers a new network, simulated clusters, presets, an import and the dashboard. `clusters`: whether a kubeconfig
-    exists.
-    """
+    """The home screen. `clusters`: whether a kubeconfig exists."""
 
-    heading = "Start"
+    heading = "Home"
     NEEDS_ALL_STYLES = False
-    BINDINGS: ClassVar[list[BindingType]] = [MANAGE, *VERBS, Binding("ctrl+o", "jump", "Jump", show=False, id="jump")]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        MANAGE,
+        *VERBS,
+        Binding("backspace,delete", "delete_draft", "Delete", id="choice.clear", tooltip="Delete the draft"),
+        Binding("ctrl+o", "jump", "Jump", show=False, id="jump"),
+    ]
 
     def __init__(self, setup: Setup, *, clusters: bool) -> None:
         super().__init__()
         self.setup = setup
         self._clusters = clusters
-        self._recent: tuple[Path, ...] = ()
-        self._networks: list[NetworkSummary] = []
+        #: networks and drafts by the id of their option
+        self._networks: dict[str, _ListedNetwork] = {}
+        self._drafts: dict[str, StoredDraft] = {}
         self._is_warm = False
-        #: whether the user has pressed a key. Until then, the cursor goes to the first network that is found
+        #: whether the user has pressed a key. Until then, the cursor stays on the first entry
         self._has_moved = False
         self._left_at = 0.0
+
+    @property
+    def _sessions(self) -> list[Session]:
+        return cast("RunHost", self.app).sessions
 
     def body(self) -> ComposeResult:
         if self.has_class("-tall"):
@@ -97,83 +151,71 @@ class StartScreen(BaseScreen):
         with Horizontal(id="start"):
             yield StartList(*self._list_options(), id="ways")
 
-    def _possible_ways(self) -> list[str]:
-        hooks, is_simulated = self.setup.hooks, self.setup.simulated is not None
-        can_watch = hooks.dashboard is not None and (self._clusters or is_simulated)
-        is_possible = {
-            "new": self._clusters,
-            "sandbox": hooks.sandbox is not None,
-            "local": hooks.deploy is not None and not is_simulated,
-            "open": True,
-            "import": True,
-            "dashboard": can_watch,
-            "adopt": self._clusters,
-            "restore": can_watch,
-            "demo": hooks.demo is not None,
-        }
-        ways = [way for way in is_possible if is_possible[way]]
-        if not self._clusters:  # without a kubeconfig, the trials come first
-            ways.insert(ways.index("open"), "new")
-        return ways
+    def _list_entries(self) -> dict[str, _Entry]:
+        return {name: entry for name, entry in _ENTRIES.items() if name != "demo" or self.setup.hooks.demo is not None}
 
-    def _describe_way(self, name: str) -> StartEntry:
-        has_no_clusters = name == "new" and not self._clusters and self.setup.simulated is None
-        return START_ENTRIES[name]._replace(help="No kubeconfig was found") if has_no_clusters else START_ENTRIES[name]
-
-    def _draw_entry(self, title: Content, help_text: str) -> Content:
+    def _draw_entry(self, entry: _Entry) -> Content:
         """A narrow terminal has no preview, so the help is beside the title."""
-        if self.app.size.width >= 100:
-            return Content("  ") + title
-        gap = " " * max(2, _TITLE_WIDTH - title.cell_length)
-        return Content.assemble("  ", title, gap, (help_text, "$text-muted"))
+        help_text = entry.help if self.app.size.width < 100 else ""
+        sign = (f"  {entry.sign} ", "bold $primary")
+        return Content.assemble(sign, entry.title.ljust(_TITLE_WIDTH), (help_text, "$text-muted"))
 
-    def _draw_network(self, network: NetworkSummary) -> Content:
+    def _draw_row(self, sign: str, name: str, state: str, colour: str, *, remark: str, action: str) -> Content:
         """A narrow terminal has no preview, so the remark is below the name, and the next action beside it."""
-        state, colour = network.state, theme_style(network.state.style)
-        name = clean(network.facts.name).ljust(max(len(each.facts.name) for each in self._networks))
-        line = Content.assemble("  ", (f"{state.draw_sign()} ", colour), (name, "bold"), "  ", (state.word, colour))
+        names = [each.summary.facts.name for each in self._networks.values()]
+        names += [draft.name for draft in self._drafts.values()]
+        name = clean(name).ljust(max(map(len, names)))
+        line = Content.assemble("  ", (f"{sign} ", colour), (name, "bold"), "  ", (state, colour))
         if self.app.size.width >= 100:
             return line
-        action = f"  Enter {network.enter_label}".rjust(self.app.size.width - 6 - line.cell_length)
-        return Content.assemble(line, (f"{action}\n    {clean(network.remark)}", "$text-muted"))
+        action = f"  Enter {action}".rjust(self.app.size.width - 6 - line.cell_length)
+        return Content.assemble(line, (f"{action}\n    {clean(remark)}", "$text-muted"))
+
+    def _draw_network(self, network: _ListedNetwork) -> Content:
+        summary = network.summary
+        state = summary.state
+        remark = f"Simulated · {summary.remark}" if summary.simulated else summary.remark
+        colour = theme_style(state.style)
+        return self._draw_row(
+            state.draw_sign(), summary.facts.name, state.word, colour, remark=remark, action=network.enter_label
+        )
+
+    def _draw_draft(self, draft: StoredDraft) -> Content:
+        remark = f"{draft.ledger} · {draft.progress}"
+        return self._draw_row("✎", draft.name, "Draft", "$primary", remark=remark, action="Continue")
 
     def _list_options(self) -> list[Option]:
-        options = [_make_heading("Your networks", is_first=True)] if self._networks else []
-        options += [Option(self._draw_network(one), id=f"network-{one.facts.name}") for one in self._networks]
-        heading = ""
-        for name in self._possible_ways():
-            way = self._describe_way(name)
-            if way.heading != heading:
-                heading = way.heading
-                options.append(_make_heading(heading, is_first=not options))
-            options.append(Option(self._draw_entry(Content(way.title), way.help), id=name))
-        options += [_make_heading("Recent presets", is_first=False)] if self._recent else []
-        for number, path in enumerate(self._recent):
-            options.append(Option(self._draw_entry(Content(path.name), str(path.parent)), id=f"recent-{number}"))
-        return options
+        options = [Option(self._draw_network(network), id=key) for key, network in self._networks.items()]
+        options += [Option(self._draw_draft(draft), id=key) for key, draft in self._drafts.items()]
+        if options:
+            options = [_make_heading("Your networks"), *options, _make_heading("")]
+        return options + [Option(self._draw_entry(entry), id=name) for name, entry in self._list_entries().items()]
 
-    def _refill_list(self) -> None:
-        """Show the entries again. The cursor stays on its entry once the user has moved it."""
-        ways, options = self.query_one(OptionList), self._list_options()
-        chosen = ways.highlighted_option.id if ways.highlighted_option is not None and self._has_moved else None
+    @property
+    def _selected_id(self) -> str:
+        option = self.query_one(OptionList).highlighted_option if self.is_mounted else None
+        return (option.id if option is not None else None) or ""
+
+    def _refill_list(self, selected_id: str = "") -> None:
+        """Show the entries again. The cursor goes to `selected_id`, or stays on its entry once the user has moved it."""
+        selected_id = selected_id or (self._selected_id if self._has_moved else "")
+        options = self._list_options()
+        ids = [option.id for option in options]
+        ways = self.query_one(OptionList)
         ways.set_options(options)
-        ways.highlighted = next((index for index, option in enumerate(options) if chosen and option.id == chosen), 1)
+        ways.highlighted = ids.index(selected_id) if selected_id in ids else int(options[0].disabled)
+        self.on_option_list_option_highlighted()
 
     def on_mount(self) -> None:
-        ways = self.query_one(OptionList)
-        ways.highlighted = 1
-        ways.focus()
+        self._show_drafts()
+        self.query_one(OptionList).focus()
         self.call_after_refresh(self._later)
 
     def _later(self) -> None:
-        """Load what the first paint does not need: the preview, recent presets, and the modules of the next screens."""
+        """Load what the first paint does not need: the preview, and the modules of the next screens."""
         from bevel_tui.ui.widgets.lines import Lines
 
         self.query_one("#start").mount(Lines(id="start-preview", can_focus=False))
-        if self.setup.recent is not None:
-            self._recent = self.setup.recent.paths()
-        if self._recent:
-            self._refill_list()
         self._warm_up()
 
     def on_resize(self, event: events.Resize) -> None:
@@ -188,21 +230,22 @@ class StartScreen(BaseScreen):
         from bevel_tui.ui.wizard import start_preview
         from bevel_tui.views.text_width import Canvas
 
-        option, network = self.query_one(OptionList).highlighted_option, self._selected_network
-        name = option.id if option is not None else None
-        for widget in self.query("#start-preview") if name else ():
+        selected = self._selected_id
+        for widget in self.query("#start-preview") if selected else ():
             preview = cast("Lines", widget)
             canvas = Canvas(max(40, preview.room), preview.content_region.height)
-            if network is not None:
-                title, lines = clean(network.facts.name), start_preview.draw_network(network, canvas)
-            elif name in START_ENTRIES:
-                way = self._describe_way(str(name))
-                title, lines = f"{way.title} · {way.help}", start_preview.draw_way(way, canvas)
+            if network := self._networks.get(selected):
+                title = network.summary.facts.name
+                lines = start_preview.draw_network(network.summary, network.enter_label, canvas)
+            elif draft := self._drafts.get(selected):
+                title = draft.name
+                lines = start_preview.draw_draft(draft, canvas)
             else:
-                path = self._recent[int(str(name).removeprefix("recent-"))]
-                title, lines = str(path), start_preview.draw_recent(path, canvas)
-            preview.border_title = Content(title)
-            preview.show(lines, name)
+                entry = _ENTRIES[selected]
+                title = f"{entry.title} · {entry.help}"
+                lines = start_preview.draw_entry(entry.details, canvas)
+            preview.border_title = Content(clean(title))
+            preview.show(lines, selected)
 
     @work(group="warm")
     async def _warm_up(self) -> None:
@@ -214,12 +257,21 @@ class StartScreen(BaseScreen):
 
     def on_screen_resume(self) -> None:
         """Watch the clusters while this screen is visible."""
-        if self._is_warm and self.is_current and self.setup.hooks.watch and (self._clusters or self.setup.simulated):
-            from bevel_tui.views.dashboard.network_list import forget_state
+        if not self._is_warm or not self.is_current:
+            return
+        from bevel_tui.views.dashboard.network_list import forget_state
 
-            if monotonic() - self._left_at > _FRESH_FOR:
-                self._show_networks([forget_state(network) for network in self._networks])
-            self._watch_networks(self.setup.hooks.watch)
+        if monotonic() - self._left_at > _FRESH_FOR:
+            for key, network in self._networks.items():
+                self._networks[key] = network._replace(summary=forget_state(network.summary))
+        self._show_drafts()
+        self.workers.cancel_group(self, "networks")
+        if (watch := self.setup.hooks.watch) is None:
+            return
+        if self._clusters:
+            self._watch_networks(watch, self.setup.own_kubeconfig, False)
+        if self.setup.sandbox is not None:
+            self._watch_networks(watch, str(self.setup.sandbox.kubeconfig), True)
 
     def on_screen_suspend(self) -> None:
         """Stop watching: the next screen has its own connections."""
@@ -227,8 +279,10 @@ class StartScreen(BaseScreen):
         self._left_at = monotonic()
         self.workers.cancel_group(self, "networks")
 
-    @work(exclusive=True, group="networks")
-    async def _watch_networks(self, watch: Callable[[str | None], Watching]) -> None:
+    @work(group="networks")
+    async def _watch_networks(
+        self, watch: Callable[[str | None], Watching], kubeconfig: str | None, is_sandbox: bool
+    ) -> None:
         from bevel_tui import api
         from bevel_tui.views.dashboard.network_list import summarize_networks
 
@@ -236,10 +290,11 @@ class StartScreen(BaseScreen):
             self._say("Looking for your networks...")
         try:
             await asyncio.to_thread(api.prepare)
-            async with watch(self.setup.kubeconfig) as watching:
+            async with watch(kubeconfig) as watching:
                 async for snapshot in watching.snapshots():
-                    diagnosis = await asyncio.to_thread(api.diagnose, snapshot, kubeconfig=self.setup.kubeconfig)
-                    self._show_networks(await asyncio.to_thread(summarize_networks, snapshot, diagnosis))
+                    diagnosis = await asyncio.to_thread(api.diagnose, snapshot, kubeconfig=kubeconfig)
+                    summaries = await asyncio.to_thread(summarize_networks, snapshot, diagnosis)
+                    self._show_networks(summaries, is_sandbox=is_sandbox)
                     self._say(_WELCOME)
         except BevelError as error:
             self._say(f"Your networks are not listed: {clean(error.message)}")
@@ -260,22 +315,33 @@ class StartScreen(BaseScreen):
             ways.loading = False
             ways.focus()
 
-    def _show_networks(self, networks: list[NetworkSummary]) -> None:
+    def _show_networks(self, summaries: list[NetworkSummary], *, is_sandbox: bool = False) -> None:
+        """Replace the networks of the user's clusters, or those of the sandbox."""
+        networks = {key: each for key, each in self._networks.items() if each.is_in_sandbox != is_sandbox}
+        for summary in summaries:
+            key = f"network-{'sandbox' if is_sandbox else 'own'}-{summary.facts.name}"
+            networks[key] = self._add_run(_ListedNetwork(summary, is_sandbox))
         if networks != self._networks:
-            self._networks = networks
-            self._refill_list()
-            self.on_option_list_option_highlighted()
+            self._networks = dict(sorted(networks.items()))
+            self._show_drafts()
 
-    @property
-    def _selected_network(self) -> NetworkSummary | None:
-        option = self.query_one(OptionList).highlighted_option if self._networks else None
-        return next((each for each in self._networks if option and option.id == f"network-{each.facts.name}"), None)
+    def _add_run(self, network: _ListedNetwork) -> _ListedNetwork:
+        """The clusters only show that a run is active. A run of this application also tells when it waits for the user."""
+        from bevel_tui.views.network_state import judge_run
+
+        summary = network.summary
+        for run in self._sessions:
+            if not run.running or run.deployment is None or run.deployment.check or run.network != summary.facts.name:
+                continue
+            if network.is_in_sandbox != (run.deployment.options.kubeconfig == self.setup.own_kubeconfig):
+                return network._replace(summary=replace(summary, state=judge_run(run.view) or summary.state), run=run)
+        return network
 
     def on_option_list_option_highlighted(self) -> None:
-        """Show the entry under the cursor. A network has keys of its own."""
-        if self._networks:
-            self.refresh_bindings()
-            self.header.simulated = (self._selected_network or self._networks[0]).simulated
+        """Show the entry under the cursor. Networks and drafts have keys of their own."""
+        self.refresh_bindings()
+        network = self._networks.get(self._selected_id)
+        self.header.simulated = network is not None and network.summary.simulated
         if self.query("#start-preview"):
             self._show_preview()
 
@@ -285,51 +351,60 @@ class StartScreen(BaseScreen):
         """From the first key or click on, the cursor stays on its entry when networks appear."""
         self._has_moved = True
 
-    def _parse_network(self, summary: NetworkSummary) -> Network | None:
+    def _enter_network(self, network: _ListedNetwork) -> Network | None:
+        """Switch to the network's clusters, and return its stored preset."""
         from bevel_tui.api.inventory import parse_deployed
         from bevel_tui.ui.widgets.dialog import show_errors
 
+        self.setup.use_sandbox(network.is_in_sandbox)
         with show_errors(self.app):
-            return parse_deployed(summary.facts)
+            return parse_deployed(network.summary.facts)
         return None
 
-    def _open_network(self, summary: NetworkSummary) -> None:
-        if summary.state.action.verb == "deploy":
-            self._offer_menu(summary)
+    def _open_network(self, network: _ListedNetwork) -> None:
+        if network.run is not None:
+            cast("RunHost", self.app).show_run(network.run)
+        elif network.summary.state.action.verb == "deploy":
+            self._offer_menu(network)
         else:
-            self._watch_network(summary)
+            self._watch_network(network)
 
-    def _watch_network(self, summary: NetworkSummary) -> None:
-        network = self._parse_network(summary)
-        if network is not None and self.setup.hooks.dashboard is not None:
-            self.setup.hooks.dashboard(self.app, self.setup, network)
+    def _watch_network(self, network: _ListedNetwork) -> None:
+        preset = self._enter_network(network)
+        if preset is not None and self.setup.hooks.dashboard is not None:
+            self.setup.hooks.dashboard(self.app, self.setup, preset)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the actions on a network only while the cursor is on one."""
+        """Offer the actions on a network or a draft only while the cursor is on one."""
         if action in ("menu", "manage"):
-            return self._selected_network is not None
+            return self._selected_id in self._networks
+        if action == "delete_draft":
+            return self._selected_id in self._drafts
         return super().check_action(action, parameters)
 
     def action_menu(self) -> None:
-        if self._selected_network is not None:
-            self._offer_menu(self._selected_network)
+        self._offer_menu(self._networks[self._selected_id])
 
-    def _offer_menu(self, summary: NetworkSummary) -> None:
-        if (actions := self._make_actions(summary)) is not None:
-            actions.offer_menu(summary.state, can_close=summary.can_close, watch=partial(self._watch_network, summary))
+    def _offer_menu(self, network: _ListedNetwork) -> None:
+        summary = network.summary
+        if (actions := self._make_actions(network)) is not None:
+            actions.offer_menu(summary.state, can_close=summary.can_close, watch=partial(self._watch_network, network))
 
     def action_manage(self, verb: str) -> None:
-        if self._selected_network is not None and (actions := self._make_actions(self._selected_network)) is not None:
+        if (actions := self._make_actions(self._networks[self._selected_id])) is not None:
             getattr(actions, verb)()
 
-    def _make_actions(self, summary: NetworkSummary) -> NetworkActions | None:
+    def _make_actions(self, network: _ListedNetwork) -> NetworkActions | None:
         from bevel_tui.ui.wizard.network_actions import NetworkActions
 
-        network = self._parse_network(summary)
-        return None if network is None else NetworkActions(self.app, self.setup, network, simulated=summary.simulated)
+        preset = self._enter_network(network)
+        if preset is None:
+            return None
+        return NetworkActions(self.app, self.setup, preset, simulated=network.summary.simulated)
 
     async def on_unmount(self) -> None:
         """Stop the simulated clusters."""
+        self.setup.remove_deployed_drafts(self._sessions)
         await self.setup.close()
 
     def unsaved(self) -> str | None:
@@ -337,7 +412,7 @@ class StartScreen(BaseScreen):
 
     def ends(self) -> str | None:
         """A sentence about simulated clusters, which stop when the program quits."""
-        if self.setup.simulated is None or not cast("RunHost", self.app).sessions:
+        if self.setup.sandbox is None or not self._sessions:
             return None
         preset = quoted(self.setup.saved) if self.setup.saved is not None else "FILE"
         return (
@@ -346,42 +421,137 @@ class StartScreen(BaseScreen):
         )
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        from bevel_tui.ui.wizard.existing_networks import open_preset
-
-        way = event.option.id or ""
-        if way.startswith("recent-"):
-            open_preset(self.app, self.setup, self._recent[int(way.removeprefix("recent-"))])
-        elif self._selected_network is not None:
-            self._open_network(self._selected_network)
+        selected = event.option.id or ""
+        if selected in self._networks:
+            self._open_network(self._networks[selected])
+        elif selected in self._drafts:
+            self._continue_draft(selected)
         else:
-            self._open_way(way)
+            self._open_entry(selected)
 
     def places(self) -> Iterable[PaletteCommand]:
         """The entries of the list."""
-        for network in self._networks:
-            words = f"network {network.details}"
-            yield PaletteCommand(clean(network.facts.name), words, partial(self._open_network, network))
-        for way in self._possible_ways():
-            entry = START_ENTRIES[way]
-            yield PaletteCommand(f"{entry.heading}: {entry.title}", entry.help, partial(self._open_way, way))
+        for network in self._networks.values():
+            words = f"network {network.summary.details}"
+            yield PaletteCommand(clean(network.summary.facts.name), words, partial(self._open_network, network))
+        for key, draft in self._drafts.items():
+            yield PaletteCommand(clean(draft.name), "draft", partial(self._continue_draft, key))
+        for name, entry in self._list_entries().items():
+            yield PaletteCommand(entry.title, entry.help, partial(self._open_entry, name))
 
-    def _open_way(self, way: str) -> None:
+    def commands(self) -> Iterable[PaletteCommand]:
+        """The imports, and the dashboard of all networks."""
+        from bevel_tui.network.wizard.choices import START_ENTRIES
+
+        for way in self._list_imports():
+            entry = START_ENTRIES[way]
+            yield PaletteCommand(f"{entry.heading}: {entry.title}", entry.help, partial(self._start_import, way))
+        if self.setup.hooks.dashboard is not None and self._has_clusters:
+            yield PaletteCommand("Open the dashboard", "Show all networks and clusters", self._open_dashboard)
+
+    @property
+    def _has_clusters(self) -> bool:
+        return self._clusters or self.setup.sandbox is not None
+
+    def _open_dashboard(self) -> None:
+        self.setup.use_sandbox(not self._clusters)
+        if self.setup.hooks.dashboard is not None:
+            self.setup.hooks.dashboard(self.app, self.setup, None)
+
+    def _open_entry(self, name: str) -> None:
+        hooks = self.setup.hooks
+        if name == "import":
+            self._offer_imports()
+        elif name == "demo" and hooks.demo is not None:
+            hooks.demo(self.app)
+        elif self._clusters or not (hooks.sandbox or hooks.deploy):
+            self._start_wizard("own")
+        else:
+            self._start_wizard("simulated" if hooks.sandbox else "local")
+
+    # ------------------------------------------------------------ drafts
+
+    def _show_drafts(self) -> None:
+        """List the drafts. The cursor goes to one that the user has just left."""
+        self.setup.remove_deployed_drafts(self._sessions)
+        known = self._drafts
+        self._drafts = {f"draft-{key}": draft for key, draft in self.setup.list_drafts(self._sessions).items()}
+        latest = f"draft-{self.setup.draft_id}"
+        self._refill_list(latest if latest in self._drafts and latest not in known else "")
+
+    @work(exclusive=True)
+    async def _continue_draft(self, key: str) -> None:
+        from bevel_tui.network.wizard.questions import SECTIONS
+        from bevel_tui.ui.widgets.dialog import show_errors
+
+        stored = self._drafts[key]
+        with show_errors(self.app):
+            with self._wait_for("Opening the draft..."):
+                await self.setup.continue_draft(key.removeprefix("draft-"), stored)
+            steps = [section.id for section in SECTIONS]
+            if stored.step in steps[:-1]:
+                self._open_steps(*steps[: steps.index(stored.step) + 1])
+            else:
+                self._open_steps("clusters", "review")
+
+    def action_delete_draft(self) -> None:
+        from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
+
+        key = self._selected_id
+
+        def delete() -> None:
+            self.setup.drafts.remove(key.removeprefix("draft-"))
+            self._show_drafts()
+
+        text = f"The answers for {clean(self._drafts[key].name)} are deleted. No cluster changes."
+        answers = (DialogButton("k", "Keep it"), DialogButton("d", "Delete it", delete, danger=True))
+        offer_answers(self.app, "Delete the draft?", text, *answers)
+
+    # ------------------------------------------------------------ adding a network
+
+    def _open_steps(self, *steps: str) -> None:
+        from bevel_tui.ui.wizard.step import screen_of
+
+        for step in steps:
+            self.app.push_screen(screen_of(step, self.setup))
+
+    def rehearse(self, network: Network) -> None:
+        """Start simulated clusters for a network, and open its review."""
+        self._start_wizard("simulated", network)
+
+    @work(exclusive=True, description="wizard")
+    async def _start_wizard(self, source: Source, network: Network | None = None) -> None:
+        from bevel_tui.ui.widgets.dialog import show_errors
+
+        with show_errors(self.app):
+            self.setup.begin(network)
+            with self._wait_for("Starting the simulated clusters..." if source == "simulated" else _WELCOME):
+                await self.setup.choose_source(source, self.setup.draft.contexts)
+            self._open_steps("clusters", *(["review"] if network is not None else []))
+
+    def _list_imports(self) -> list[str]:
+        can_restore = self.setup.hooks.dashboard is not None and self._has_clusters
+        return ["open", "import", *(["restore"] if can_restore else []), *(["adopt"] if self._clusters else [])]
+
+    def _offer_imports(self) -> None:
+        from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
+
+        answers = (DialogButton(*_IMPORTS[way], partial(self._start_import, way)) for way in self._list_imports())
+        offer_answers(self.app, "Import", "No cluster changes before you confirm it.", *answers)
+
+    def _start_import(self, way: str) -> None:
         from bevel_tui.ui.wizard import existing_networks
         from bevel_tui.ui.wizard.network_actions import restore_backup
 
-        app, setup, hooks = self.app, self.setup, self.setup.hooks
-        actions: dict[str, Callable[[], object]] = {
-            "new": self._start_new,
-            "sandbox": self.open_sandbox,
-            "local": self._start_local,
-            "open": partial(existing_networks.ask_for_preset, app, setup),
-            "adopt": self._adopt_network,
-            "import": partial(existing_networks.ask_for_import, app, setup),
-            "restore": partial(restore_backup, app, setup),
-            "dashboard": lambda: hooks.dashboard and hooks.dashboard(app, setup, None),
-            "demo": lambda: hooks.demo and hooks.demo(app),
-        }
-        actions[way]()
+        self.setup.use_sandbox(way == "restore" and not self._clusters)
+        if way == "open":
+            existing_networks.ask_for_preset(self.app, self.setup)
+        elif way == "import":
+            existing_networks.ask_for_import(self.app, self.setup)
+        elif way == "restore":
+            restore_backup(self.app, self.setup)
+        else:
+            self._adopt_network()
 
     @work(exclusive=True)
     async def _adopt_network(self) -> None:
@@ -389,60 +559,6 @@ class StartScreen(BaseScreen):
 
         with self._wait_for("Reading your clusters. This takes a few seconds."):
             await adopt_network(self.app, self.setup)
-
-    # ------------------------------------------------------------ the ways
-
-    def _start_new(self) -> None:
-        """Continue with the answers so far, unless they describe a network that runs."""
-        from bevel_tui.ui.wizard.network_actions import confirm_discard
-
-        def begin() -> None:
-            self.setup.begin()
-            self.setup.rows.clear()  # the next survey finds the names that are taken now
-            if self.setup.simulated is not None:
-                self.setup.draft.pick(SANDBOX_CONTEXTS)
-            self._open_first_step()
-
-        if self.setup.is_running:
-            confirm_discard(self.app, self.setup, begin)
-        else:
-            self._open_first_step()
-
-    def _start_local(self) -> None:
-        from bevel_tui.ui.wizard.network_actions import confirm_discard
-
-        def begin() -> None:
-            self.setup.begin()
-            self.setup.rows.clear()
-            self.setup.plan_local_clusters(LOCAL_CONTEXTS)
-            self.setup.draft.pick(LOCAL_CONTEXTS)
-            self._open_first_step()
-
-        confirm_discard(self.app, self.setup, begin)
-
-    def _open_first_step(self) -> None:
-        from bevel_tui.ui.wizard.step import screen_of
-
-        self.app.push_screen(screen_of("clusters", self.setup))
-
-    def open_sandbox(self, answers: Network | None = None) -> None:
-        """Start simulated clusters, and open the first step. `answers` has their contexts."""
-        if self.setup.simulated is not None:
-            self._start_new()
-        else:
-            self._start_sandbox(answers)
-
-    @work(exclusive=True, description="sandbox")
-    async def _start_sandbox(self, answers: Network | None) -> None:
-        from bevel_tui.ui.widgets.dialog import show_errors
-
-        with show_errors(self.app):
-            with self._wait_for("Two simulated clusters are starting. This takes a few seconds."):
-                await self.setup.simulate(SANDBOX_CONTEXTS)
-            self.setup.begin(answers)
-            self.setup.draft.pick(SANDBOX_CONTEXTS)
-            self.header.simulated = True
-            self._open_first_step()
 
 
 def _import_next_screens() -> None:

@@ -1,19 +1,20 @@
-"""The right half of the start screen on a large terminal: the selected network, or what the selected entry will do."""
+"""The right half of the home screen on a large terminal: the selected network, or what the selected entry will do."""
 
 from __future__ import annotations
 
-from pathlib import Path
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui.network.wizard.choices import START_ENTRIES, StartEntry
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
-from bevel_tui.views.state_labels import Line
+from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas, wrap, wrap_badge, wrap_fact
 
 if TYPE_CHECKING:
+    from bevel_tui.ui.wizard.drafts import StoredDraft
     from bevel_tui.views.dashboard.network_list import NetworkSummary
 
-_MOST_STEPS = max(len(way.steps) for way in START_ENTRIES.values())
+#: lines above the example, so that it stays in place while the cursor moves
+_TEXT_HEIGHT = 7
 
 
 def _sketch_cluster(name: str, first: str, second: str) -> ClusterBox:
@@ -29,28 +30,26 @@ def _draw_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Li
     return wrap_fact(canvas, label.ljust(10), text, kind)
 
 
-def draw_way(way: StartEntry, canvas: Canvas) -> list[Line]:
-    """The steps of the way, what it needs, its command, and an example network."""
-    lines: list[Line] = [()]
-    for number, step in enumerate(way.steps, start=1):
-        lines += wrap(canvas, (f"{number}  ", "cyan"), step, hang=3)
-    lines += [()] * (_MOST_STEPS + 2 - len(lines))  # the rest stays in place while the cursor moves
-    lines += [*_draw_fact(canvas, "Needs", way.needs), *_draw_fact(canvas, "Command", way.command, "cyan"), (), ()]
+def draw_entry(sentences: Sequence[str], canvas: Canvas) -> list[Line]:
+    """What an entry does, and an example network."""
+    lines: list[Line] = [(), *(line for sentence in sentences for line in wrap(canvas, sentence))]
+    lines += [()] * (_TEXT_HEIGHT - len(lines))
     lines.append((("An example of a network", "dim"),))
     return [*lines, *draw(Drawing(_EXAMPLE), Canvas(canvas.width, max(1, canvas.height - len(lines)))).lines]
 
 
-def draw_recent(path: Path, canvas: Canvas) -> list[Line]:
-    """The beginning of a preset's file."""
-    try:
-        with path.open(encoding="utf-8", errors="replace") as file:
-            text = file.read(8192)
-    except OSError as error:
-        return wrap(canvas, f"{path}: {error.strerror}")
-    return [canvas.fit((line, "dim" if line.lstrip().startswith("#") else "")) for line in text.splitlines()]
+def draw_draft(draft: StoredDraft, canvas: Canvas) -> list[Line]:
+    """What the draft is, and its keys."""
+    return [
+        (),
+        *_draw_fact(canvas, "Draft", clean(draft.progress)),
+        *_draw_fact(canvas, "Ledger", clean(draft.ledger)),
+        *_draw_fact(canvas, "Preset", clean(draft.preset)),
+        *_draw_fact(canvas, "Enter", "Continue", "cyan"),
+    ]
 
 
-def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
+def draw_network(network: NetworkSummary, enter_label: str, canvas: Canvas) -> list[Line]:
     """Whether the ledger works, the most urgent problem, the drawing and the nodes."""
     from bevel_tui.views.dashboard.network_list import draw_nodes
 
@@ -58,6 +57,6 @@ def draw_network(network: NetworkSummary, canvas: Canvas) -> list[Line]:
     lines: list[Line] = [(), *wrap_badge(canvas, state.draw_badge(), state.text), ()]
     lines += _draw_fact(canvas, "Problem", network.attention)
     lines += _draw_fact(canvas, "Network", network.details)
-    lines += [*_draw_fact(canvas, "Enter", network.enter_label, "cyan"), ()]
+    lines += [*_draw_fact(canvas, "Enter", enter_label, "cyan"), ()]
     lines += [*draw(network.drawing, Canvas(canvas.width, max(1, canvas.height * 2 // 5))).lines, ()]
     return [*lines, *draw_nodes(network.nodes, Canvas(canvas.width, canvas.height - len(lines)))]

@@ -157,6 +157,11 @@ class StepScreen(BaseScreen):
         self.header.crumbs = (f"step {self._position + 1} of {len(questions.SECTIONS)}",)
         self.show_answers()
 
+    def on_unmount(self) -> None:
+        """Keep the last keystrokes, too."""
+        if not self.is_outdated:
+            self.setup.keep_draft()
+
     def focus_question(self, selector: str, path: YamlPath) -> None:
         """Focus the list that answers the step's main question at `path`, unless the step was opened for a field."""
         if self._focus in (None, path):
@@ -176,6 +181,8 @@ class StepScreen(BaseScreen):
         self.query_one(Steps).mark_wrong({section.id for section, _ in errors})
         self._show_other_error(errors)
         self._draw_network()
+        if self.is_current:
+            self.setup.keep_draft("review" if self.editing else self.section_id)
 
     def _show_other_error(self, errors: list[tuple[questions.Section, PresetProblem]]) -> None:
         """Name an error that the steps or the drawing mark, and that no field of this step shows. The review lists all."""
@@ -293,6 +300,7 @@ class StepScreen(BaseScreen):
     def on_screen_resume(self) -> None:
         """Update the answers, which may have changed on another step."""
         if self._shown_before:
+            self.setup.use_sandbox(self.setup.source == "simulated")  # another run's dashboard may have switched
             self.call_later(self.answered, ())
         self._shown_before = True
 

@@ -81,8 +81,8 @@ async def test_the_wizard_opens_one_of_several_networks(tmp_path: Path) -> None:
         app = BevelApp(StartScreen(setup, clusters=True))
         async with app.run_test(size=(120, 40)) as pilot:
             ways = app.screen.query_one(OptionList)
-            ways.highlighted = ways.get_option_index("adopt")
-            await pilot.press("enter")
+            ways.highlighted = ways.get_option_index("import")
+            await pilot.press("enter", "r")
             async with asyncio.timeout(60):
                 while not (wanted := [b for b in app.screen.query(Button) if "supplychain-bes" in str(b.label)]):
                     await pilot.pause(0.05)

@@ -1,0 +1,244 @@
+"""The home screen with its drafts, the choice of where the clusters come from, and what the review and the settings show."""
+
+from __future__ import annotations
+
+import json
+import stat
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from bevel_tui import api, locations
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network.wizard import tables
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.settings import describe_default, list_settings
+from bevel_tui.records.errors import BevelError
+from bevel_tui.ui.deployment.session import Deployment
+from bevel_tui.ui.widgets.dialog import Dialog
+from bevel_tui.ui.wizard.drafts import DraftStore, export_answers
+from bevel_tui.ui.wizard.session import Hooks, Setup
+from bevel_tui.ui.wizard.settings import SettingsScreen
+from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.views.dashboard.network_list import summarize_networks
+from bevel_tui.views.network_state import NetworkState
+from tests.stories import Story
+from tests.ui.dashboard.recorded import healthy
+from tests.ui.runs import Played
+from tests.ui.snapshot import picture, running, settle
+from tests.ui.wizard import Deployed, ready, wizard
+
+
+async def press(pilot, *keys):
+    for key in keys:
+        await pilot.press(key)
+        await settle(pilot)
+        await pilot.app.workers.wait_for_complete()
+        await settle(pilot)
+
+
+def start_answers(name="trade"):
+    setup = Setup()
+    setup.begin()
+    setup.draft.pick(["oslo"])
+    setup.draft.set(("name",), name)
+    setup.keep_draft("platform")
+    return setup
+
+
+def list_draft_names():
+    return sorted(draft.name for draft in DraftStore().read_all().values())
+
+
+async def test_quitting_keeps_invalid_answers_for_the_next_start(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
+    async with running(app, (80, 24)) as pilot:
+        await press(pilot, "enter", "ctrl+n")
+        app.screen.query_one("#field-name").value = "No Name"
+        answers = setup.draft.document()
+        await pilot.press("ctrl+q")
+    assert app.return_value == 0
+
+    app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
+    async with running(app, (80, 24)) as pilot:
+        assert "✎ No Name  Draft" in picture(app) and "step 2 of 6" in picture(app)
+        await press(pilot, "enter")
+        assert app.screen.section_id == "platform"
+        assert setup.draft.document() == answers
+        await press(pilot, "escape", "escape", "delete", "d")
+        assert "Draft" not in picture(app)
+    assert list_draft_names() == []
+
+
+async def test_every_source_can_be_left_again(monkeypatch, tmp_path):
+    async def stop():
+        pass
+
+    async def start(_contexts):
+        return SimpleNamespace(kubeconfig=Path("sandbox"), stop=stop)
+
+    app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(sandbox=start, deploy=Deployed()))
+    contexts = {None: (ready("oslo"), ready("lima")), "sandbox": (ready("bevel-east"), ready("bevel-west"))}
+    monkeypatch.setattr(api, "contexts", contexts.__getitem__)
+    async with running(app, (80, 24)) as pilot:
+        await press(pilot, "enter", "up", "left")
+        assert setup.draft.contexts == ("bevel-east", "bevel-west") and "oslo" not in picture(app)
+        await press(pilot, "escape")
+        assert "Draft" not in picture(app)
+        await press(pilot, "enter")
+        assert (setup.kubeconfig, list(setup.rows), setup.draft.contexts) == (None, ["oslo", "lima"], ())
+        await press(pilot, "space", "up", "right")
+        assert setup.is_local and "oslo" not in picture(app)
+        await press(pilot, "left")
+        assert (list(setup.rows), setup.draft.contexts) == (["oslo", "lima"], ("oslo",))
+
+
+@pytest.mark.parametrize(
+    ("path", "typed"),
+    [
+        (("vault", "token"), "hunter2"),
+        (("registry", "password"), "hunter2"),
+        (("dns", "rfc2136", "key"), "hunter2"),
+        (("exposure", "rpc_token"), "hunter2"),
+        (("platform", "account_password"), "hunter2"),
+        (("organizations", 1, "fabric", "ca_admin"), "hunter2"),
+        (("vault", "address"), "https://ann:hunter2@vault.example.com"),
+        (("charts", "ledger", "repository"), "https://hunter2@charts.example.com"),
+    ],
+)
+def test_a_draft_has_no_secret(path, typed):
+    draft = Draft()
+    draft.pick(["oslo", "lima"])
+    draft.set(path, typed)
+    draft.set(("platform", "type"), "fabric")  # the answers for Besu are kept, too
+    assert "hunter2" not in export_answers(draft)
+
+
+@pytest.mark.parametrize("preset", ["besu-haproxy", "fabric-chaincode"])
+def test_a_draft_restores_references_and_all_other_answers(preset):
+    draft = Draft.of(api.load(preset))
+    draft.set(("~", "images"), "private")
+    draft.set(("registry", "password"), {"env": "PASSWORD"})
+    draft.set(("probe", "image"), "acme/probe:1@sha256:abc")
+    restored = Draft()
+    restored.restore(json.loads(export_answers(draft)))
+    assert restored.document() == draft.document()
+
+
+def test_another_network_does_not_replace_a_draft():
+    setup = start_answers("first")
+    setup.begin()
+    setup.keep_draft()
+    start_answers("second")
+    assert list_draft_names() == ["first", "second"]
+    assert {stat.S_IMODE(path.stat().st_mode) for path in (locations.state() / "drafts").iterdir()} == {0o600}
+
+
+def test_saving_the_preset_removes_its_draft(tmp_path):
+    start_answers().save(tmp_path / "trade.yaml")
+    assert list_draft_names() == []
+
+
+@pytest.mark.parametrize(("has_succeeded", "rehearsal", "left"), [(True, False, 0), (True, True, 1), (False, False, 1)])
+def test_a_draft_stays_until_real_clusters_have_its_network(has_succeeded, rehearsal, left):
+    setup = start_answers()
+    network = setup.draft.judge().network
+    setup.submit(network)
+    setup.keep_draft()
+    deployment = Deployment(network=network, options=RunOptions(), rehearsal=rehearsal)
+    runs = [SimpleNamespace(deployment=deployment, has_succeeded=has_succeeded, running=False)]
+    setup.remove_deployed_drafts(runs)
+    assert len(list_draft_names()) == left
+    assert bool(setup.list_drafts(runs)) == (not has_succeeded)
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+async def test_a_draft_forgets_a_preset_that_has_changed(is_edited, tmp_path):
+    setup = start_answers()
+    path = tmp_path / "trade.yaml"
+    setup.save(path)
+    setup.draft.set(("dns", "ttl"), 45)
+    setup.keep_draft()
+    if is_edited:
+        path.write_text(path.read_text() + "monitoring: {}\n")
+    later = Setup()
+    await later.continue_draft(*later.list_drafts([]).popitem())
+    assert (later.draft.get(("dns", "ttl")), later.saved) == (45, None if is_edited else path)
+
+
+async def test_a_damaged_draft_gives_an_error():
+    setup = start_answers()
+    (locations.state() / "drafts" / "other.json").write_text("[1]")
+    ((draft_id, stored),) = setup.list_drafts([]).items()
+    with pytest.raises(BevelError):
+        await setup.continue_draft(draft_id, replace(stored, answers='{"tree": 1}'))
+
+
+async def test_quitting_warns_if_the_draft_cannot_be_written(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path)
+    locations.state().mkdir(parents=True, exist_ok=True)
+    (locations.state() / "drafts").write_text("not a folder")
+    setup.draft.pick(["oslo"])
+    setup.keep_draft()
+    async with running(app, (80, 24)) as pilot:
+        await press(pilot, "ctrl+q")
+        assert isinstance(app.screen, Dialog) and "Your answers will be lost" in picture(app)
+
+
+async def test_the_home_screen_says_when_its_own_run_waits(monkeypatch, tmp_path):
+    app, _ = wizard(monkeypatch, tmp_path)
+    recorded = healthy()
+    (summary,) = summarize_networks(recorded, api.diagnose(recorded))
+    waiting = NetworkState("waiting", "The deployment needs DNS records for east.example.com")
+    monkeypatch.setattr("bevel_tui.views.network_state.judge_run", lambda _view: waiting)
+    monkeypatch.setattr(Played, "running", True)
+    monkeypatch.setattr(Played, "network", summary.facts.name)
+    async with running(app, (80, 24)) as pilot:
+        run = Played(Story().failed)
+        run.deployment = Deployment(network=api.load("besu-haproxy"), options=RunOptions())
+        app.sessions.append(run)
+        app.screen._show_networks([summary])
+        await settle(pilot)
+        assert "Waiting for you" in picture(app) and "Enter Show the run" in picture(app)
+        app.sessions.clear()
+        await run.ended()
+
+
+@pytest.mark.parametrize(("preset", "nodes"), [("besu-haproxy", 6), ("fabric-two-clusters", 8)])
+async def test_the_review_has_the_warnings_of_deploy_and_counts_every_node(preset, nodes, monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path)
+    setup.begin(api.load(preset))
+    async with running(app, (200, 40)) as pilot:
+        app.push_screen(screen_of("review", setup))
+        await settle(pilot)
+        assert f"{nodes} nodes of 2 organizations" in picture(app)
+        assert all(f"! {note}" in picture(app) for note in api.plan(api.load(preset)).notes)
+
+
+async def test_editing_opens_on_the_settings_that_can_change(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path)
+    network = api.load("fabric-two-clusters")
+    setup.begin(network)
+    setup.deployed[network.name] = network
+    async with running(app, (120, 40)) as pilot:
+        app.push_screen(SettingsScreen(setup))
+        await press(pilot, "home")
+        assert "Peers" in picture(app) and "cannot change" not in picture(app) and "Namespace" not in picture(app)
+        await pilot.press("slash", *"namesp")
+        await settle(pilot)
+        assert "carrier-net" in picture(app)
+
+
+def test_omitted_settings_show_the_values_of_the_running_network():
+    draft = Draft.of(api.load("fabric-two-clusters"))
+    settings = [each for each in list_settings(draft).values() if each.owner == "carrier"]
+    values = {each.field.label: describe_default(draft, each) for each in settings}
+    assert (values["MSP ID"], values["CA admin password"]) == ("carrierMSP", "generated")
+
+
+def test_the_chaincode_form_shows_every_way_to_provide_the_code():
+    fields = tables.list_fields(("platform", "chaincodes", 0))
+    shown = {field.path[3:] for field in fields if not field.advanced}
+    assert {("source",), ("registry",), ("repository", "url"), ("external", "image")} <= shown
