@@ -81,7 +81,7 @@ def _run_demo() -> int:
 
 
 def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> tuple[BevelApp, Setup]:
-    """The application with its start screen, and the state of the wizard. Raises BevelError for invalid settings."""
+    """The application with its home screen, and the state of the wizard. Raises BevelError for invalid settings."""
     from bevel_tui.clusters.kube.contexts import kubeconfig_paths
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.wizard.recent_presets import RecentPresets

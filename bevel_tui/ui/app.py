@@ -42,7 +42,7 @@ if TYPE_CHECKING:
     from bevel_tui.ui.deployment.session import Deployment, Session
     from bevel_tui.ui.widgets.dialog import Dialog
 
-#: the styles that the start screen does not need. Parsing them takes about 10 ms
+#: the styles that the home screen does not need. Parsing them takes about 10 ms
 _OTHER_STYLES = ("styles.tcss", "wizard/wizard.tcss", "dashboard/dashboard.tcss")
 #: seconds for which the screen shows that the runs are stopping, after a second Ctrl+C
 _LONGEST_STOP = 2.0

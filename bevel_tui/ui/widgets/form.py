@@ -37,7 +37,7 @@ CHOICE_HELP = "\n\nClick an answer, or move to it and press Space or Enter. Ente
 #: how to fill in a field of each kind
 _INSTRUCTIONS = {
     "secret": "Presets contain no secrets. Type env:NAME for an environment variable, or file:/path for a file. "
-    "bevel-tui reads the secret from that source during deployment. Press Ctrl+T to check that the secret exists.",
+    "bevel-tui reads the secret from that source during deployment.",
     "list": "Separate multiple values with commas.",
     "map": "Type key=value. Separate multiple pairs with commas.",
 }

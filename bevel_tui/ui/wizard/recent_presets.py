@@ -1,4 +1,4 @@
-"""The presets that the start screen offers again."""
+"""The presets that the import dialog offers again."""
 
 from __future__ import annotations
 

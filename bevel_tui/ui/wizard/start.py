@@ -465,7 +465,7 @@ class StartScreen(BaseScreen):
         elif name == "demo" and hooks.demo is not None:
             hooks.demo(self.app)
         elif self._clusters or not (hooks.sandbox or hooks.deploy):
-            self._start_wizard("own")
+            self._start_in_own_clusters()
         else:
             self._start_wizard("simulated" if hooks.sandbox else "local")
 
@@ -515,6 +515,13 @@ class StartScreen(BaseScreen):
         for step in steps:
             self.app.push_screen(screen_of(step, self.setup))
 
+    def _start_in_own_clusters(self) -> None:
+        """Open the wizard without a worker, so that keys which were typed ahead reach it."""
+        self.setup.use_sandbox(False)
+        self.setup.rows.clear()  # the next survey finds the names that are taken now
+        self.setup.begin()
+        self._open_steps("clusters")
+
     def rehearse(self, network: Network) -> None:
         """Start simulated clusters for a network, and open its review."""
         self._start_wizard("simulated", network)
@@ -525,7 +532,7 @@ class StartScreen(BaseScreen):
 
         with show_errors(self.app):
             self.setup.begin(network)
-            with self._wait_for("Starting the simulated clusters..." if source == "simulated" else _WELCOME):
+            with self._wait_for("Preparing the clusters..."):
                 await self.setup.choose_source(source, self.setup.draft.contexts)
             self._open_steps("clusters", *(["review"] if network is not None else []))
 
