@@ -52,6 +52,20 @@ async def test_kubelet_tells_the_usage(scene):
     assert (measured.machines["n1"].has_responded, measured.machines["n1"].is_dead) == (True, False)
 
 
+async def test_kubelet_tells_the_free_space(scene):
+    server, client, _, pods = scene
+    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    metadata = {"name": "data", "namespace": "default"}
+    claim = await client.create(
+        {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
+    )
+    claim["status"] |= {"phase": "Bound", "capacity": {"storage": "1Gi"}}
+    await client.replace(claim, subresource="status")
+    assert not (await measure_pods(client, pods)).volumes["default/data"].is_full
+    server.kubelets.full.append(bool)
+    assert (await measure_pods(client, pods)).volumes["default/data"] == VolumeSpace(1 << 30, 0)
+
+
 async def test_metrics_api_and_df_stand_in_for_the_kubelet(scene):
     server, client, _, pods = scene
 

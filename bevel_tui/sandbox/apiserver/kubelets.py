@@ -25,7 +25,7 @@ _INODES = 65536
 
 
 class Kubelets:
-    """The kubelets of one cluster. Faults fill `lost` and `starved`."""
+    """The kubelets of one cluster. Faults fill `lost`, `starved` and `full`."""
 
     def __init__(self, api: Api) -> None:
         self._api = api
@@ -33,6 +33,9 @@ class Kubelets:
         self.lost: dict[str, float] = {}
         #: tests for the pods whose containers run at their CPU limits
         self.starved: list[Callable[[Pod], bool]] = []
+        #: tests for the pods whose volumes are full, and the bytes in each such volume by the uid of its claim
+        self.full: list[Callable[[Pod], bool]] = []
+        self._used_bytes: dict[str, int] = {}
 
     async def prepare(self, target: RequestTarget) -> None:
         """Do what the kubelets would have done before a request. Raises ApiRefusal if it needs one that is lost."""
@@ -88,11 +91,13 @@ class Kubelets:
     def _describe_volume(self, pod: Pod, claim: str) -> MutableObject:
         stored = KubeObject(self._api.store.get("persistentvolumeclaims", pod.namespace, claim))
         capacity = int(number(stored.status.value("capacity", "storage")) or 0)
+        is_full = any(matches(pod) for matches in self.full)
+        used = self._used_bytes.setdefault(stored.uid, capacity) if is_full else capacity // 10
         return {
             "pvcRef": {"name": claim, "namespace": pod.namespace},
             "capacityBytes": capacity,
-            "usedBytes": capacity // 10,
-            "availableBytes": capacity - capacity // 10,
+            "usedBytes": used,
+            "availableBytes": capacity - used,
             "inodes": _INODES,
             "inodesFree": _INODES - 100,
         }

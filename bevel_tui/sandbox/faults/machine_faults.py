@@ -43,11 +43,20 @@ async def lose_machines(world: World, servers: Servers, target: str) -> Heal:
 
 async def starve_pods(world: World, servers: Servers, target: str) -> Heal:
     """Let the containers of the matching pods use all the CPU that their limits allow."""
+    return _mark_pods({name: server.kubelets.starved for name, server in servers.items()}, target)
+
+
+async def fill_volumes(world: World, servers: Servers, target: str) -> Heal:
+    """Let the kubelets report no free space for the matching pods, until their volumes are expanded."""
+    return _mark_pods({name: server.kubelets.full for name, server in servers.items()}, target)
+
+
+def _mark_pods(marks_by_cluster: Mapping[str, list[Callable[[Pod], bool]]], target: str) -> Heal:
     healers = []
-    for name, server in servers.items():
-        matches = partial(target_matches, target, name)
-        server.kubelets.starved.append(matches)
-        healers.append(heal_with(server.kubelets.starved.remove, matches))
+    for cluster, marks in marks_by_cluster.items():
+        matches = partial(target_matches, target, cluster)
+        marks.append(matches)
+        healers.append(heal_with(marks.remove, matches))
     return heal_in_turn(healers)
 
 
@@ -65,5 +74,5 @@ async def return_late(world: World, servers: Servers, target: str) -> Heal:
 
 
 MACHINE_SCRIPTS: dict[str, Callable[[World, Servers, str], Awaitable[Heal]]] = {
-    function.__name__: function for function in (lose_machines, starve_pods, return_late)
+    function.__name__: function for function in (lose_machines, starve_pods, fill_volumes, return_late)
 }
