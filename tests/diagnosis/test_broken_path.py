@@ -75,6 +75,19 @@ def test_limit_explains_a_stall(usage, field):
     assert f"pods.roles.validator.resources.{field}" in root.remedy
 
 
+@pytest.mark.parametrize(("do_neighbours_respond", "code"), [(True, "POD-HUNG"), (False, "NODE-CPU")])
+def test_busy_machine_does_not_explain_one_frozen_node(do_neighbours_respond, code):
+    snapshot = read("fabric-hung-chaincode")
+    if not do_neighbours_respond:
+        answers = (one for one in snapshot.answers if one.organization != "carrier" or one.state == "silent")
+        snapshot = replace(snapshot, answers=tuple(answers))
+    (machine,) = {one.pod.pod_spec.node_name for one in list_all_path_pods(snapshot)}
+    busy = MachineState(3.0, True, ResourceUsage(cpu=999.0))
+    (root,) = diagnose(measure(snapshot, "west", machines={machine: busy})).roots
+    assert root.code == code
+    assert machine in root.cause
+
+
 def test_limit_does_not_outrank_a_known_cause():
     key = "carrier-net/fabric-peernode-peer0-0/peer0"
     snapshot = measure(read("certificate-expired"), "west", containers={key: ResourceUsage(99.0, 99 * GIB)})

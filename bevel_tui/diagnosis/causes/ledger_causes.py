@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_unreached_pod
@@ -115,15 +115,24 @@ class LedgerCauses:
     def list_shortages(self, symptom: Finding) -> Iterator[Finding]:
         """The limits and the busy machines that explain a symptom. A node that is starting uses all it gets, so it is left out.
 
-        A busy machine is common and slows all its pods down, so it only explains symptoms of slowness.
+        A busy machine is common and slows all its pods down, so it only explains symptoms of slowness, and not the
+        silence of one node while its neighbours respond.
         """
         is_slow = symptom.code in _SLOWNESS and not self.health.strangers
         is_overloaded = is_timed_out(symptom) or symptom.code in {"LEDGER-BEHIND", "LEDGER-REQUESTS"}
         codes = {AT_LIMIT, BUSY_MACHINE} if is_slow else {AT_LIMIT} if is_overloaded else set()
         shortages = {locate_finding(finding): finding for finding in self._findings.values() if finding.code in codes}
         for path_pod in self.list_affected_pods(symptom) if shortages else ():
-            if path_pod.state is None or path_pod.state.pod or symptom.kind == "Pod":
+            if symptom.kind == "Pod" and self._has_responding_neighbour(path_pod):
+                yield from filter(None, [shortages.get(path_pod.item)])
+            elif path_pod.state is None or path_pod.state.pod or symptom.kind == "Pod":
                 yield from (shortages[item] for item in path_pod.list_items() if item in shortages)
+
+    def _has_responding_neighbour(self, path_pod: PathPod) -> bool:
+        """Whether another ledger node on a pod's machine responds."""
+        cluster, machine = path_pod.cluster, path_pod.pod.pod_spec.node_name
+        states = (state for state in self.health.nodes if state.cluster == cluster.cluster and state.has_answered)
+        return any(pod.pod_spec.node_name == machine for state in states for pod in list_node_pods(cluster, state))
 
     def find_outage(self, *codes: str) -> Finding | None:
         """The finding about the whole network with one of these codes."""
