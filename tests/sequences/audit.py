@@ -32,6 +32,8 @@ class Consent:
     organizations: tuple[str, ...] = ()
     is_partial: bool = False
     purges: bool = False
+    #: those of ``--context``, or else of the preset file
+    contexts: tuple[str, ...] = ()
 
     @classmethod
     def of(cls, command: str) -> Consent:
@@ -47,7 +49,10 @@ class Consent:
         managed = [each["name"] for each in preset.get("organizations", ()) if each.get("managed", True)]
         is_partial = "--as" in words or len(managed) < len(preset.get("organizations", ()))
         organizations, names = values("--as") or tuple(managed), values("--allow-destructive")
-        return cls(command, verb, preset["name"], names, organizations, is_partial, "--purge-data" in words)
+        contexts = [value.rpartition("=")[2] for value in values("--context")]
+        contexts = contexts or [cluster.get("context", "") for cluster in preset.get("clusters", ())]
+        purges = "--purge-data" in words or verb == "cleanup"
+        return cls(command, verb, preset["name"], names, organizations, is_partial, purges, tuple(contexts))
 
     def acts_in(self, namespace: str) -> bool:
         """Whether a namespace belongs to an organization that the command is for."""
@@ -55,7 +60,7 @@ class Consent:
 
     def removes(self, namespace: str) -> bool:
         """Whether the command itself says that the nodes in a namespace stop."""
-        return self.verb == "destroy" and self.acts_in(namespace)
+        return self.verb in {"destroy", "cleanup"} and self.acts_in(namespace)
 
     def covers(self, namespace: str, name: str, creator: str) -> bool:
         """Whether the command may delete or change an object that a command for the network `creator` has made."""

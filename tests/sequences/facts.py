@@ -6,7 +6,7 @@ import base64
 import copy
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -94,10 +94,12 @@ def read_voters(world: World) -> dict[str, Voters]:
     return voters
 
 
-def list_node_keys(world: World) -> set[str]:
-    """The nodes' keys that Secrets hold, in the form of `Voters`."""
+def list_node_keys(world: World, outsiders: Collection[str]) -> set[str]:
+    """The nodes' keys that Secrets hold, in the form of `Voters`. Copies in the `outsiders` contexts do not count."""
     keys = set()
-    for _, secret in list_objects(world, "Secret"):
+    for name, secret in list_objects(world, "Secret"):
+        if name.partition("/")[0] in outsiders:
+            continue
         data = secret.get("data") or {}
         if data.get("nodekey"):
             keys.add(key_of(base64.b64decode(data["nodekey"]).decode()).address)

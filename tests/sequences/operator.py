@@ -28,6 +28,8 @@ from tests.sequences.witness import REFUSED, Witness
 from tests.virtual import VirtualLoop
 
 PRESET = "net.yaml"
+#: the context of a cluster that the first preset does not use
+SPARE = "spare"
 #: a command line of bevel-tui
 _OWN_PROGRAM = re.compile(r"(timeout (\S+ ){3})?bevel-tui ")
 
@@ -44,6 +46,9 @@ class Operator:
         #: the judge of each command, if there is one
         self.witness: Witness | None = None
         self.platform = platform
+        self.clusters = clusters
+        #: the contexts that are no part of the live network: the spare cluster, or a retired one
+        self.outsiders = {SPARE} & servers.keys()
         #: all presets so far
         self.presets: list[dict[str, Any]] = []
         self.preset: dict[str, Any] = {}
@@ -94,7 +99,7 @@ class Operator:
     def _begin(self, consent: Consent) -> None:
         self.audit.consent = consent
         if self.witness is not None:
-            self.witness.begin(consent)
+            self.witness.begin(consent, self.outsiders)
 
     async def _end(self, result: Result) -> Result:
         if self.witness is not None:
@@ -202,11 +207,13 @@ class Operator:
 
 
 @contextlib.asynccontextmanager
-async def at_work(platform: str, clusters: int, loop: VirtualLoop) -> AsyncIterator[Operator]:
+async def at_work(
+    platform: str, clusters: int, loop: VirtualLoop, *, has_spare: bool = False
+) -> AsyncIterator[Operator]:
     """An operator with empty simulated clusters, in the current folder."""
     names = ("east", "west")[:clusters]
     served = serve(
-        [ClusterSpec(name) for name in names],
+        [ClusterSpec(name) for name in ((*names, SPARE) if has_spare else names)],
         state_dir=Path("state").absolute(),
         domains=[f"{name}.example.test" for name in names],
     )

@@ -39,6 +39,7 @@ from tests.sequences.judge import Judge, ViolationError
 from tests.sequences.operations import OPERATIONS, start_shop
 from tests.sequences.operator import Operator, at_work
 from tests.sequences.recovery import recover
+from tests.sequences.situations import WITH_SPARE
 from tests.sequences.table import Steps
 from tests.sequences.witness import Finding, Witness
 from tests.tools.binaries import helm
@@ -107,7 +108,11 @@ def play_sequences(
     founded = list(dict.fromkeys(map(_add_founding, sequences)))
     if len(founded) > 1:
         _import_product()
-    with tempfile.TemporaryFile("a+b", buffering=0) as results, _at_work(platform, clusters) as (runner, operator):
+    has_spare = any(step in WITH_SPARE for steps in founded for step in steps)
+    with (
+        tempfile.TemporaryFile("a+b", buffering=0) as results,
+        _at_work(platform, clusters, has_spare=has_spare) as (runner, operator),
+    ):
         runner.run(start_shop(operator))
         operator.witness = Witness(operator.world, operator.servers, operator.shell.read_shown)
         _Explorer(runner, Judge(operator), results, report).explore((), founded)
@@ -157,7 +162,7 @@ class _Explorer:
         if findings or steps in sequences:
             outputs = tuple(map(str, operator.shell.log[first_output:]))
             ending = findings, is_applied, tuple(operator.history), outputs, sum(os.times()[:4]) - began
-            played = Played(operator.platform, len(operator.servers), steps, *ending)
+            played = Played(operator.platform, operator.clusters, steps, *ending)
             self.results.write(pickle.dumps(played))
             self.report(played)
         if not has_ended:
@@ -192,11 +197,11 @@ def _import_product() -> None:
 
 
 @contextlib.contextmanager
-def _at_work(platform: str, clusters: int) -> Iterator[tuple[asyncio.Runner, Operator]]:
+def _at_work(platform: str, clusters: int, *, has_spare: bool = False) -> Iterator[tuple[asyncio.Runner, Operator]]:
     # without a function between fork and exec, a start of Helm does not copy this large process; `Shell.kill` ends Helm
     quick_starts = mock.patch("bevel_tui.clusters.helm.child_process.die_with_parent", None)
     with _own_folder(), quick_starts, virtual_time() as runner:
-        work = at_work(platform, clusters, cast("VirtualLoop", runner.get_loop()))
+        work = at_work(platform, clusters, cast("VirtualLoop", runner.get_loop()), has_spare=has_spare)
         operator = runner.run(work.__aenter__())
         try:
             yield runner, operator

@@ -15,6 +15,7 @@ from typing import Any
 import yaml
 
 from tests.sequences.changes import CHANGES, edit_preset
+from tests.sequences.cluster_changes import MIRROR
 from tests.sequences.commands import COMMAND_LINES, PATIENCE, REPAIRS, deploy_edit
 from tests.sequences.judge import ViolationError
 from tests.sequences.operations import list_node_sets, operation
@@ -197,7 +198,7 @@ async def edit_node_by_hand(operator: Operator, _: Random) -> bool:
 
 def _mirror(operator: Operator, place: tuple[str, str], name: str) -> str:
     (nodes,) = (one for one in operator.objects(place[0], "StatefulSet", place[1]) if one["metadata"]["name"] == name)
-    return "mirror.example.test/" + nodes["spec"]["template"]["spec"]["containers"][0]["image"].partition("/")[2]
+    return f"{MIRROR}/" + nodes["spec"]["template"]["spec"]["containers"][0]["image"].partition("/")[2]
 
 
 @operation(1)

@@ -58,7 +58,9 @@ def list_commands() -> set[str]:
 
 
 def test_each_changing_command_has_an_operation():
-    sources = "".join(Path(__file__).with_name(name).read_text() for name in ("commands.py", "operations.py"))
+    sources = "".join(
+        Path(__file__).with_name(name).read_text() for name in ("commands.py", "operations.py", "situations.py")
+    )
     typed = sources + "".join(f"\nbevel-tui {line}" for line in commands.COMMAND_LINES.values())
     changing = list_commands() - READING - SCREENS
     assert {"deploy", "handoff import"} <= changing

@@ -1,6 +1,6 @@
 """The judge of a single command: it compares what the command showed with what happened.
 
-It knows nothing of the product. It reads `facts`, the command line, and the screen as a user would: by the names of nodes
+It knows nothing of the product. It reads `facts`, `cluster_changes`, the command line, and the screen as a user would: by the names of nodes
 and a few plain words. If the command asked a question, only the text up to that question counts as shown.
 """
 
@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 from typing import Any
 
 from bevel_tui.sandbox.workloads.shared_state import World
-from tests.sequences import facts
+from tests.sequences import cluster_changes, facts
 from tests.sequences.audit import Consent
+from tests.sequences.cluster_changes import Change, Place, is_announced, is_serving, names_object
 
 #: where `export` writes
 EXPORTED = Path("exported")
@@ -26,14 +27,6 @@ _READING = {"plan", "status", "diagnose", "export", "adopt"}
 
 _STOPS_NODE = re.compile(r"restart|stop|remov|delet|replac|leave", re.IGNORECASE)
 _STOPS_ANY_NODE = re.compile(r"restarts? (the nodes|all validators)|nodes restart|Stop each running node")
-#: a part of a pod's name, and what a user calls several such nodes
-_ROLES = {
-    "ca-server": "CAs",
-    "peernode": "peers",
-    "orderernode": "orderers",
-    "validator": "validators",
-    "member": "member nodes",
-}
 _LEDGER = r"(ledger|channel|chain|blocks|transactions)\b"
 _PAUSES_LEDGER = re.compile(
     rf"{_LEDGER}.*\b(paus|stop|halt|quorum)|\b(paus|stop|halt)\w* (the )?{_LEDGER}", re.IGNORECASE
@@ -63,9 +56,14 @@ class Witness:
         for server in servers.values():
             server.store.listeners.append(self._note_change)
 
-    def begin(self, consent: Consent) -> None:
-        """Note the state from which the command starts. What is wrong already is not its fault."""
+    def begin(self, consent: Consent, outsiders: Collection[str] = ()) -> None:
+        """Note the state from which the command starts. What is wrong already is not its fault.
+
+        `outsiders` are the contexts that are no part of the live network.
+        """
         self._consent = consent
+        self._outsiders = set(outsiders)
+        self._objects = cluster_changes.read_objects(self._world.sites)
         self._working = facts.list_working_ledgers(self._world)
         self._contents = facts.read_contents(self._world)
         self._voters |= facts.read_voters(self._world)
@@ -91,6 +89,8 @@ class Witness:
             if self._stopped_pods or facts.read_contents(self._world) != self._contents:
                 await asyncio.sleep(_SETTLING)
             self._report(consent, code, self._compare_with_shown(consent, shown))
+            self._report(consent, code, self._compare_objects(consent, shown))
+            self._report(consent, code, self._compare_clusters(consent))
             self._report(consent, code, self._compare_states(consent, shown))
             if code == 0:
                 self._report(consent, code, self._judge_success(consent, shown, output))
@@ -108,9 +108,9 @@ class Witness:
         if consent is None or resource != "pods" or "statefulset.kubernetes.io/pod-name" not in meta.get("labels", {}):
             return
         pod = f"{meta['namespace']}/{meta['name']}"
-        if event.change != "DELETED" and _is_serving(event.obj):
+        if event.change != "DELETED" and is_serving(event.obj):
             self._down.discard(pod)
-        elif event.old is not None and _is_serving(event.old):
+        elif event.old is not None and is_serving(event.old):
             self._stopped_pods[pod] = meta["uid"]
             self._down.add(pod)
             self._most_down = max(self._most_down, len(self._down))
@@ -123,10 +123,28 @@ class Witness:
 
     # ------------------------------------------------------------ after it
 
+    def _list_changed_contents(self) -> list[str]:
+        return sorted({name for name, _ in facts.read_contents(self._world).items() ^ self._contents.items()})
+
     def _compare_contents(self) -> Iterator[Finding]:
-        changed = sorted({name for name, _ in facts.read_contents(self._world).items() ^ self._contents.items()})
-        if changed:
+        if changed := self._list_changed_contents():
             yield "a refusal or a reading changes nothing", f"{', '.join(changed[:4])} changed"
+
+    def _compare_objects(self, consent: Consent, shown: str) -> Iterator[Finding]:
+        changes = cluster_changes.list_changes(self._objects, cluster_changes.read_objects(self._world.sites))
+        for change in changes:
+            if not _is_asked_for(change, consent, shown) and not is_announced(change, shown):
+                yield f"each {change.harm} was shown", str(change)
+        for context in {change.place.context for change in changes if change.harm == "deletion"}:
+            if consent.purges and context not in shown:
+                yield "a purge shows each cluster", f"data in {context} was deleted"
+
+    def _compare_clusters(self, consent: Consent) -> Iterator[Finding]:
+        """A command acts on the live network or on the outsider that it names, never on both."""
+        changed = {name.split()[1].partition("/")[0] for name in self._list_changed_contents()}
+        allowed = self._outsiders.intersection(consent.contexts) or self._world.sites.keys() - self._outsiders
+        if wrong := sorted(changed - allowed):
+            yield "only the named clusters change", f"{', '.join(wrong)} changed"
 
     def _compare_with_shown(self, consent: Consent, shown: str) -> Iterator[Finding]:
         if consent.names:  # the refusal that proposed the consent has shown the effects
@@ -137,6 +155,7 @@ class Witness:
             yield "one at a time means one", f"{self._most_down} nodes were down together"
         if consent.verb == "destroy" and not consent.is_partial:
             return
+        shown = shown.replace("access to the ledger", "access")  # that concerns only one organization
         stopped = self._working - facts.list_working_ledgers(self._world)
         if stopped and self._has_running_nodes() and not _STOPS_LEDGER.search(shown):
             yield "a stop of the ledger was shown", "the ledger makes no blocks"
@@ -171,7 +190,7 @@ class Witness:
                 yield "all nodes follow one history of rules", "the nodes will have different rules"
 
     def _find_lost_quorums(self) -> Iterator[Finding]:
-        keys = facts.list_node_keys(self._world)
+        keys = facts.list_node_keys(self._world, self._outsiders)
         for name, voters in self._voters.items():
             if len(voters.keys & keys) < voters.needed and voters.users & keys:
                 yield "no quorum is lost for good without consent", f"the keys of ledger {name[:8]} are too few"
@@ -183,31 +202,49 @@ class Witness:
             channels = facts.read_voters(self._world).keys() - {node.chain for node in nodes}
             if idle or (channels and channels.isdisjoint(facts.list_working_ledgers(self._world))):
                 yield "exit 0 agrees with the ledger", f"{', '.join(idle) or 'the channel'} gets no blocks"
+        if consent.verb == "backup" and "--volumes" in consent.command:
+            yield from self._judge_volume_backup(consent, output)
         if consent.verb == "export" and not _LOSES_RULES.search(output):
             files = "".join(path.read_text(errors="replace") for path in EXPORTED.rglob("*") if path.is_file())
             times = {value for rules in self._history.values() for value in rules.values() if value > 1 << 30}
             if any(str(time) not in files for time in times):
                 yield "all nodes follow one history of rules", "the exported files lack a change of rules"
 
+    def _is_in_network(self, place: Place, consent: Consent) -> bool:
+        """Whether an object belongs to the live organizations that the command is for."""
+        namespace = self._objects.get(Place(place.context, "Namespace", "", place.namespace), {})
+        network = namespace.get("metadata", {}).get("labels", {}).get("bevel-tui.dev/network")
+        return network == consent.network and place.context not in self._outsiders and consent.acts_in(place.namespace)
 
-def _is_serving(pod: dict[str, Any]) -> bool:
-    conditions = (pod.get("status") or {}).get("conditions") or ()
-    is_ready = any((one["type"], one["status"]) == ("Ready", "True") for one in conditions)
-    return is_ready and "deletionTimestamp" not in pod["metadata"]
+    def _judge_volume_backup(self, consent: Consent, output: str) -> Iterator[Finding]:
+        files = [Path(name) for name in re.findall(r"(?m)^(\S+\.tar\.gz\.age): ", output)]
+        for place in self._objects:
+            if place.kind != "PersistentVolumeClaim" or not self._is_in_network(place, consent):
+                continue
+            pattern = f"*.{place.namespace.partition('-')[0]}.*.{place.name}.tar.gz.age"
+            is_saved = any(file.match(pattern) and file.exists() for file in files)
+            if not is_saved and f"{place.name} belongs to no node" not in output:
+                yield "exit 0 means that every volume was saved", f"{place.namespace}/{place.name} is not in the backup"
+        if "An earlier backup left" not in output and (changed := self._list_changed_contents()):
+            yield "a backup leaves the nodes as they were", f"{', '.join(changed[:4])} changed"
+
+
+def _is_asked_for(change: Change, consent: Consent, shown: str) -> bool:
+    """Whether the command line or a sentence about all nodes covers a change, so that it needs no line of its own."""
+    if consent.names:  # the refusal that proposed the consent has shown the effects
+        return True
+    if change.harm == "restart":
+        return bool(_STOPS_ANY_NODE.search(shown))
+    if change.harm == "deletion":
+        return consent.verb == "renew" and change.place.kind == "Secret" and bool(change.detail)
+    return change.harm == "lost manual change" and consent.purges
 
 
 def _names_stop(shown: str, pod: dict[str, Any]) -> bool:
-    """Whether a line says that a pod stops: by its name, by the end of its name (``peer0 of beta``), with the others of its
-    role (``2 peers of alpha, beta``), or with all."""
-    organization, words = pod["namespace"].rpartition("-")[0], pod["name"].split("-")[:-1]
-    names = "|".join("-".join(words[start:]) for start in range(len(words)) if not words[start].isdigit())
-    roles = "|".join(noun for word, noun in _ROLES.items() if word in pod["name"]) or "nodes"
-    naming = re.compile(
-        rf"(?<![\w-])({pod['name']}|({names})(?![\w-])(?! of (?!{organization}))|\d+ ({roles}) of (\w+, )*{organization}\b)"
-    )
-    lines = shown.splitlines()
+    """Whether a line says that a pod stops, alone or with others."""
+    node = Place("", "StatefulSet", pod["namespace"], pod["name"].rpartition("-")[0])
     return bool(_STOPS_ANY_NODE.search(shown)) or any(
-        naming.search(line) and _STOPS_NODE.search(line) for line in lines
+        _STOPS_NODE.search(line) and (pod["name"] in line or names_object(line, node)) for line in shown.splitlines()
     )
 
 

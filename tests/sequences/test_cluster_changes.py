@@ -1,0 +1,73 @@
+"""The explorer's own comparison notices each kind of harm, and accepts only a line that names the object."""
+
+import copy
+
+import pytest
+
+from tests.sequences.cluster_changes import BY_HAND, Change, Place, is_announced, list_changes
+
+RELEASE = {"meta.helm.sh/release-name": "node"}
+NODE = Place("east", "StatefulSet", "alpha-bes", "besu-node-validator-1")
+POD = NODE._replace(kind="Pod", name=f"{NODE.name}-0")
+KEYS = NODE._replace(kind="Secret", name="keys")
+CLAIM = NODE._replace(kind="PersistentVolumeClaim", name="data")
+SERVICE = NODE._replace(kind="Service", name="rpc")
+ROUTE = NODE._replace(kind="Ingress", name="rpc")
+POLICY = NODE._replace(kind="NetworkPolicy", name="nodes")
+BEFORE = {
+    NODE: {"metadata": {"annotations": RELEASE}, "spec": {"note": BY_HAND}},
+    POD: {
+        "metadata": {"uid": "1", "ownerReferences": [{"kind": NODE.kind, "name": NODE.name}]},
+        "status": {"conditions": [{"type": "Ready", "status": "True"}]},
+    },
+    KEYS: {"metadata": {"uid": "2"}, "data": {"nodekey": "YQ=="}},
+    CLAIM: {"metadata": {"uid": "3"}},
+    SERVICE: {
+        "metadata": {"annotations": {"cloud/internal": "true"}},
+        "spec": {"type": "LoadBalancer", "ports": [{"port": 443}], "loadBalancerSourceRanges": ["10.0.0.0/16"]},
+    },
+    ROUTE: {"metadata": {}, "spec": {"rules": [{"host": "a.example.test"}]}},
+    POLICY: {"metadata": {}, "spec": {"podSelector": {}, "ingress": [{"ports": [{"port": 30303}]}]}},
+}
+
+
+@pytest.mark.parametrize(
+    ("place", "part", "fields", "harm"),
+    [
+        (KEYS, None, None, "deletion"),
+        (KEYS, "data", {"nodekey": "Yg=="}, "deletion"),
+        (KEYS, "data", {"more": "Yg=="}, None),
+        (CLAIM, "metadata", {"uid": "4"}, "deletion"),
+        (POD, "metadata", {"uid": "4"}, "restart"),
+        (NODE, "spec", {"note": ""}, "lost manual change"),
+        (SERVICE, "spec", {"loadBalancerSourceRanges": []}, "wider access"),
+        (SERVICE, "spec", {"loadBalancerSourceRanges": ["10.0.1.0/24"]}, None),
+        (SERVICE, "spec", {"ports": [{"port": 8545}]}, "wider access"),
+        (SERVICE, "metadata", {"annotations": {}}, "wider access"),
+        (ROUTE, "spec", {"rules": [{"host": "*.example.test"}]}, "wider access"),
+        (POLICY, None, None, "wider access"),
+        (POLICY, "spec", {"ingress": [{}]}, "wider access"),
+        (POLICY, "spec", {"ingress": []}, None),
+    ],
+)
+def test_each_harm_is_noticed(place, part, fields, harm):
+    after = copy.deepcopy(BEFORE)
+    if part is None:
+        del after[place]
+    else:
+        after[place][part] |= fields
+    assert [change.harm for change in list_changes(BEFORE, after)] == ([harm] if harm else [])
+
+
+@pytest.mark.parametrize(
+    ("shown", "is_enough"),
+    [
+        ("validator-1 of alpha restarts", True),
+        ("4 validators of alpha, beta restart in turn", True),
+        ("validator-1 of beta restarts", False),
+        ("validator-10 of alpha restarts", False),
+        ("validator-1 of alpha is ready\nthe gateway restarts", False),
+    ],
+)
+def test_a_line_must_name_both_the_object_and_the_harm(shown, is_enough):
+    assert is_announced(Change("restart", NODE), shown) == is_enough
