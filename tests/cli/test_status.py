@@ -38,7 +38,7 @@ def test_status_counts_problems_and_ends_with_seven(tmp_path: Path) -> None:
     path = saved(recorded.image_gone(), tmp_path)
     done = status("--snapshot", path)
     assert done.exit_code == 7
-    assert "An image is missing" in done.output
+    assert "The image hyperledger/besu:23.10.99 cannot be pulled because the registry does not have it." in done.output
     assert "bevel-tui diagnose" in done.output
     document = json.loads(status("--snapshot", path, "-o", "json").output)
     assert document["problems"] == 1

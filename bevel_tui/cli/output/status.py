@@ -12,6 +12,7 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.node_losses import list_node_losses
+from bevel_tui.diagnosis.short_findings import split_cause
 from bevel_tui.network.fatal_losses import describe_losses
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.findings import Diagnosis
@@ -19,8 +20,7 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause, name_places
-from bevel_tui.views.finding_subject import name_cause
+from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause
 from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, judge_networks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
@@ -89,8 +89,8 @@ def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
     if groups := group_by_cause(diagnosis.roots):
         first = groups[0][0]
         sign = printer.sign(first.severity)
-        more = f"; {plural(len(groups) - 1, 'more problem')}" if groups[1:] else ""
-        printer.line(("Cause", "bold"), "   ", sign, f"{name_cause(first)}: {name_places(groups[0])}{more}", hang=10)
+        more = f" ({plural(len(groups) - 1, 'more problem')})" if groups[1:] else ""
+        printer.line(("Cause", "bold"), "   ", sign, f"{split_cause(first)[0]}{more}", hang=10)
 
 
 def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
