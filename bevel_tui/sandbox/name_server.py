@@ -247,10 +247,18 @@ class NameServer:
             kind = dns.rdatatype.to_text(item.rdtype)
             if item.deleting == dns.rdataclass.ANY:
                 self.remove(str(item.name), None if kind == "ANY" else kind)
-            elif item.deleting is None:
+            elif item.deleting == dns.rdataclass.NONE:
+                self._remove_values(zone, item)
+            else:
                 for value in _rrset_values(item):
                     self.add(str(item.name), kind, value, ttl=item.ttl)
         return dns.rcode.NOERROR
+
+    def _remove_values(self, zone: _Zone, removed: dns.rrset.RRset) -> None:
+        """Remove single records, and keep the others of their name and type."""
+        kind = dns.rdatatype.to_text(removed.rdtype)
+        ttl, values = zone.records.get(removed.name, {}).get(kind, (0, set()))
+        self.set(str(removed.name), kind, values - _rrset_values(removed), ttl=ttl)
 
     def _soa(self, zone: _Zone, ttl: int) -> dns.rrset.RRset:
         text = f"{SERVER_NAME} hostmaster.bevel-tui.sandbox. {zone.serial} 3600 600 86400 {NEGATIVE_TTL}"
