@@ -56,7 +56,7 @@ class ObjectScreen(SourceScreen):
         Binding("l", "tab('logs')", "Logs", id="dashboard.logs"),
         *(Binding(str(n), f"tab({tab!r})", show=False, id=f"logs.tab-{n}") for n, tab in enumerate(_TABS, start=1)),
         Binding("P", "previous", "Previous run", id="dashboard.previous", tooltip="Logs from before the last restart"),
-        Binding("T", "stamps", "Times", id="logs.times", tooltip="Show or hide log timestamps"),
+        Binding("T", "stamps", "Full lines", id="logs.times", tooltip="Show the lines with their date and source"),
         Binding("K", "container", "Container", id="logs.container", tooltip="Choose the container to show logs for"),
     ]
 
@@ -170,7 +170,7 @@ class ObjectScreen(SourceScreen):
 
     def action_stamps(self) -> None:
         log = self.query_one("#log", LogBox)
-        log.stamped = not log.stamped
+        log.shows_full_lines = not log.shows_full_lines
         log.redraw()
         self.action_tab("logs")
 

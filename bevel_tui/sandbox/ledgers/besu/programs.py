@@ -17,6 +17,7 @@ from bevel_tui.platforms.ethereum.ledger import ledger_script
 from bevel_tui.sandbox.ledgers.besu import membership, release_refusals
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.common.log_formats import format_besu_line
 from bevel_tui.sandbox.ledgers.ethereum import ledger_pod, programs
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, new_key, read_number, read_password
@@ -222,6 +223,9 @@ async def start(context: PodContext) -> None:
     problem = problem or release_refusals.find_refusal(context)
     if problem is not None:
         raise context.fail(f"{problem}\n\nTo display full help:\nbesu [COMMAND] --help")
+    context.log(format_besu_line("main", "Besu", "Starting Besu"))
+    context.log(format_besu_line("vert.x-eventloop-thread-1", "JsonRpcHttpService", "JSON-RPC service started"))
+    context.log(format_besu_line("main", "Runner", "Ethereum main loop is up."))
 
 
 async def confirm_rules(context: PodContext) -> None:

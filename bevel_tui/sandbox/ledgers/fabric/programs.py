@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledgers.common import jobs
+from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
 from bevel_tui.sandbox.ledgers.fabric import (
     ca,
     ca_database,
@@ -60,6 +61,17 @@ def refuse_first(program: Program) -> Program:
     return run
 
 
+def log_start(program: Program, logger: str, function: str, *messages: str) -> Program:
+    """The program of a node, which logs these messages after a successful start."""
+
+    async def run(context: PodContext) -> None:
+        await refuse_first(program)(context)
+        for number, message in enumerate(messages, start=1):
+            context.log(format_fabric_line(number, logger, function, message))
+
+    return run
+
+
 #: by the names in the charts' tables of pods
 CONTAINERS = {
     "fabric-certs-cleanup": jobs.delete_named_objects,
@@ -70,8 +82,10 @@ CONTAINERS = {
     "fabric-ca-server": ca_database.start_ca,
     "fabric-certs": refuse_first(ca.create_certificates),
     "fabric-genesis": refuse_first(genesis.genesis),
-    "fabric-orderer": refuse_first(orderers.start_orderer),
-    "fabric-peer": refuse_first(volumes.start_peer),
+    "fabric-orderer": log_start(
+        orderers.start_orderer, "orderer.common.server", "Main", "Starting orderer:", "Beginning to serve requests"
+    ),
+    "fabric-peer": log_start(volumes.start_peer, "nodeCmd", "serve", "Starting peer:", "Deployed system chaincodes"),
     "fabric-osnadmin": orderers.create,
     "fabric-join": channels.join,
     "fabric-anchor": channels.anchor,
