@@ -25,8 +25,8 @@ _RELEASED: dict[str, str] = {
     "dashboard.act": "a", "dashboard.checks": "r",
     "dashboard.events": "d,e", "dashboard.findings": "1", "dashboard.ledger": "b",
     "dashboard.logs": "l", "dashboard.manage": "m",
-    "dashboard.places": "5", "dashboard.prompt": "A", "dashboard.root": "u",
-    "dashboard.shell": "exclamation_mark", "dashboard.tab-checks": "2",
+    "dashboard.places": "5", "dashboard.root": "u",
+    "dashboard.tab-checks": "2",
     "dashboard.timeline": "4",
     "demo.next": "ctrl+n",
     "dialog.back": "escape", "dialog.next": "right,down", "dialog.page-down": "pagedown", "dialog.page-up": "pageup",
@@ -39,8 +39,6 @@ _RELEASED: dict[str, str] = {
     "ledger.copy": "y", "ledger.send": "i",
     "lines.next": "n", "lines.previous": "N",
     "map.down": "down", "map.left": "left", "map.open": "enter", "map.right": "right", "map.up": "up",
-    "network.add": "plus", "network.back-up": "B", "network.close": "C", "network.destroy": "D", "network.edit": "E",
-    "network.renew": "R", "network.restore": "U",
     "organizations.earlier": "shift+up", "organizations.later": "shift+down",
     "organizations.table-1": "1", "organizations.table-2": "2",
     "organizations.table-3": "3", "organizations.table-4": "4",
@@ -68,16 +66,21 @@ _ADDED: dict[str, str] = {
     "hosts.page-down": "pagedown", "hosts.page-up": "pageup", "hosts.right": "right", "hosts.up": "up",
     "reach.connect": "o", "reach.watch": "w",
     "adopt.save": "ctrl+s", "adopt.watch": "w", "clusters.login": "L", "connect.save": "ctrl+s",
-    "dashboard.adopt": "O", "dashboard.connect": "o", "dashboard.copy": "y", "dashboard.filter": "u",
-    "dashboard.matrix": NO_KEY, "dashboard.nodes": "3,6", "dashboard.object": "enter", "dashboard.open": "enter",
+    "dashboard.connect": "o", "dashboard.copy": "y", "dashboard.filter": "u",
+    "dashboard.nodes": "3", "dashboard.object": "enter", "dashboard.open": "enter",
     "dashboard.previous": "P", "dashboard.test": "ctrl+t", "dashboard.yaml": "Y",
     "ledger.find": "F", "ledger.fold": "z", "logs.container": "K", "logs.times": "T",
     "logs.tab-1": "1", "logs.tab-2": "2", "logs.tab-3": "3",
     "organizations.add": "plus,insert", "organizations.remove": "minus,delete",
     "reach.again": "r", "reach.all": "v", "reach.problems": "u", "review.editor": "E", "run.practise": "X",
 }  # fmt: skip
+#: rare actions. They are in a menu or the command palette, and a keymap can give them a key
+_UNBOUND = (
+    "dashboard.adopt", "dashboard.matrix", "dashboard.prompt", "dashboard.shell",
+    "network.add", "network.back-up", "network.close", "network.destroy", "network.edit", "network.renew", "network.restore",
+)  # fmt: skip
 #: ids of the screens' key bindings, with their default keys
-DEFAULTS: dict[str, str] = _RELEASED | _ADDED
+DEFAULTS: dict[str, str] = _RELEASED | _ADDED | dict.fromkeys(_UNBOUND, NO_KEY)
 ACTIONS: tuple[str, ...] = tuple(DEFAULTS)
 
 _MODIFIERS = {"ctrl", "shift", "alt", "super", "hyper", "meta"}

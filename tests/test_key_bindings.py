@@ -15,7 +15,6 @@ MEANINGS = {
     "u": {"panel.needs", "reach.problems", "dashboard.filter", "dashboard.root"},
     "w": {"run.watch", "reach.watch", "adopt.watch"},
     "y": {name for name in DEFAULTS if name.endswith(".copy")},
-    "E": {"network.edit", "review.editor"},
 }
 
 
@@ -31,4 +30,4 @@ def test_a_letter_has_one_meaning_on_all_screens():
 def test_a_changed_default_gives_way_to_the_users_key():
     keymap = complete_keymap({"dashboard.logs": "Y", "dashboard.matrix": "3"})
     assert (keymap["dashboard.logs"], keymap["dashboard.yaml"]) == ("Y", NO_KEY)
-    assert (keymap["dashboard.matrix"], keymap["dashboard.nodes"]) == ("3", "6")
+    assert (keymap["dashboard.matrix"], keymap["dashboard.nodes"]) == ("3", NO_KEY)

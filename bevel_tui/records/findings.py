@@ -37,6 +37,9 @@ class Facts:
     claim: LogClaim | None = None
     #: the first sentence names the ledger node
     names_node: bool = False
+    #: the organization and the release of the one ledger node that a root cause is about; `adapt_findings` sets them
+    organization: str = ""
+    node: str = ""
     #: the state that the finding describes also occurs without a problem
     is_guess: bool = False
     #: a workload runs another image than its release says

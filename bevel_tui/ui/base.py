@@ -29,6 +29,7 @@ from textual.screen import Screen
 from textual.widget import Widget
 from textual.widgets import Input
 
+from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.ui.help import Hint, help_of
 from bevel_tui.ui.palette import PaletteCommand, PlaceProvider
 from bevel_tui.ui.textual_internals import SteadyScreen
@@ -87,6 +88,11 @@ class BaseScreen(SteadyScreen):
     def commands(self) -> Iterable[PaletteCommand]:
         """Palette commands of this screen, in addition to its keys."""
         return ()
+
+    def name_key(self, action: str) -> str:
+        """The key of an action, which the user's keymap may have changed. Empty if no key runs it now."""
+        bindings = [active.binding for active in self.active_bindings.values() if active.binding.action == action]
+        return self.app.get_key_display(bindings[-1]) if bindings and bindings[-1].key != NO_KEY else ""
 
     def unsaved(self) -> str | None:
         """A sentence that names what quitting would lose; None if nothing is lost."""

@@ -43,6 +43,7 @@ _TITLES = {name: title for title, names in _GROUPS.items() for name in names.spl
 _SIGNS: list[Line] = [
     (("  ✓ ", "green"), ("works   ", ""), ("! ", "yellow"), ("warning   ", ""), ("✗ ", "bold red"), ("failed", "")),
     (("  nodes: ", ""), ("○ ", "dim"), ("planned  ", ""), ("◐ ", "cyan"), ("starting  ", ""), ("● ", "green"), ("ready", "")),
+    (("  ◌ ", "dim"), ("suffers from a fault elsewhere", "")),
     (("  ┄┄ ", "dim"), ("a link that was not tested", "")),
 ]  # fmt: skip
 

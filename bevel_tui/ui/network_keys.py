@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from textual.binding import Binding
 
+from bevel_tui.key_bindings import NO_KEY
+
 MANAGE = Binding("m", "menu", "Manage", id="dashboard.manage", tooltip="List the actions on the network")
-#: by the name of a method of `wizard.network_actions.NetworkActions`: its key, and what it does
+#: by the name of a method of `wizard.network_actions.NetworkActions`: its key in the menu, and what it does
 MENU = {
     "edit": ("E", "Edit its settings"),
     "add": ("+", "Add an organization, a channel or a user"),
@@ -15,8 +17,8 @@ MENU = {
     "restore": ("U", "Restore an organization from a backup"),
     "destroy": ("D", "Destroy: stop or remove it"),
 }
-#: the same without the menu
+#: the same for the command palette and for keymaps
 VERBS = tuple(
-    Binding(key.replace("+", "plus"), f"manage('{verb}')", words, show=False, id=f"network.{verb.replace('_', '-')}")
-    for verb, (key, words) in MENU.items()
+    Binding(NO_KEY, f"manage('{verb}')", words, show=False, id=f"network.{verb.replace('_', '-')}")
+    for verb, (_, words) in MENU.items()
 )

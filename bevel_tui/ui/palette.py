@@ -7,9 +7,12 @@ from functools import partial
 from itertools import islice
 from typing import NamedTuple
 
+from textual.actions import parse as parse_action
+from textual.binding import Binding
 from textual.command import DiscoveryHit, Hit, Hits, Provider
 from textual.content import Content
 
+from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.views.text_filter import is_match, mark_matches
 
 
@@ -30,7 +33,12 @@ class Commands(Provider):
     def _unique_commands(self) -> Iterable[PaletteCommand]:
         of_app = (PaletteCommand(*command[:3]) for command in self.app.get_system_commands(self.screen))
         by_title: dict[str, PaletteCommand] = {}
-        for command in (*getattr(self.screen, "commands", tuple)(), *self._key_commands(), *of_app):
+        for command in (
+            *getattr(self.screen, "commands", tuple)(),
+            *self._key_commands(),
+            *self._unbound_commands(),
+            *of_app,
+        ):
             by_title.setdefault(command.title, command)
         return by_title.values()
 
@@ -43,11 +51,21 @@ class Commands(Provider):
                 continue
             listed_actions.add(binding.action)
             key = self.app.get_key_display(binding)
-            yield PaletteCommand(
-                binding.description,
-                f"{active.tooltip} (key: {key})" if active.tooltip else f"Key: {key}",
-                partial(self.app.run_action, binding.action, active.node),
-            )
+            with_key = f"{active.tooltip} (key: {key})" if active.tooltip else f"Key: {key}"
+            run = partial(self.app.run_action, binding.action, active.node)
+            yield PaletteCommand(binding.description, active.tooltip if binding.key == NO_KEY else with_key, run)
+
+    def _unbound_commands(self) -> Iterator[PaletteCommand]:
+        """The screen's actions without a key. Textual lists only one active binding for each key, so these are read from the classes."""
+        screen = self.screen
+        for owner in type(screen).__mro__:
+            for binding in vars(owner).get("BINDINGS", ()):
+                if not (isinstance(binding, Binding) and binding.key == NO_KEY and binding.description):
+                    continue
+                _, name, parameters = parse_action(binding.action)
+                if screen.check_action(name, parameters):
+                    run = partial(self.app.run_action, binding.action, screen)
+                    yield PaletteCommand(binding.description, binding.tooltip, run)
 
     async def discover(self) -> Hits:
         """All of them."""

@@ -20,11 +20,28 @@ from bevel_tui.views.text_width import Canvas, draw_frame, measure
 
 #: the state of a part of a network that is not deployed yet, and about which nothing is known
 PLANNED = "planned"
+#: the state of a part that suffers from a fault elsewhere
+AFFECTED = "affected"
 _NODE_SIGNS = {
     "ok": "●", "unchanged": "●", "running": "◐", "waiting": "◐", "warning": "!", "unknown": "?", "failed": "✗", "timed-out": "✗",
+    AFFECTED: "◌",
 }  # fmt: skip
 #: states by urgency
-_WORST_FIRST = ("failed", "timed-out", "unknown", "warning", "running", "waiting", "cancelled", PLANNED, "absent", "skipped", "ok", "stopped")  # fmt: skip
+_WORST_FIRST = (
+    "failed",
+    "timed-out",
+    "unknown",
+    "warning",
+    AFFECTED,
+    "running",
+    "waiting",
+    "cancelled",
+    PLANNED,
+    "absent",
+    "skipped",
+    "ok",
+    "stopped",
+)
 #: cells of the narrowest and the widest box
 _NARROWEST, _WIDEST = 18, 48
 #: cells between two boxes, and the forms of the two arrows that fit there
@@ -86,6 +103,7 @@ class ClusterBox:
     gateway_state: str = PLANNED
     domain: str = ""
     phases: tuple[Phase, ...] = ()
+    domain_state: str = PLANNED
 
     @property
     def nodes(self) -> list[DrawnNode]:
@@ -115,6 +133,14 @@ class Drawing:
     def broken_links(self) -> list[str]:
         """Such as ``east → west``."""
         return [f"{start} → {end}" for (start, end), state in self.links.items() if state == "failed"]
+
+
+def dim_blocked_links(
+    links: Mapping[tuple[str, str], str], clusters: Sequence[ClusterBox]
+) -> dict[tuple[str, str], str]:
+    """The links, where those that lead to a failed gateway or DNS name are affected, whatever their last test showed."""
+    blocked = [box.name for box in clusters if "failed" in (box.gateway_state, box.domain_state)]
+    return {**links, **{(box.name, end): AFFECTED for end in blocked for box in clusters if box.name != end}}
 
 
 class RenderedDrawing(NamedTuple):
@@ -297,8 +323,15 @@ def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, n
 
 def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:
     gateway = (_sign_state(cluster.gateway_state), cluster.gateway) if cluster.gateway else ()
-    line = canvas.fit(*gateway, (f"  {cluster.domain}".rstrip(), "dim"))
-    return line if measure(line) < canvas.width else canvas.fit(*gateway)  # half a domain says nothing
+    is_at_fault = cluster.domain_state in ("failed", "warning")
+    if is_at_fault:
+        domain = (draw_sign(cluster.domain_state), (f"DNS {cluster.domain}".rstrip(), style(cluster.domain_state)))
+    else:
+        domain = (("", ""), (cluster.domain, "dim"))
+    line = canvas.fit(*gateway, "  " if gateway and domain[1][0] else "", *domain)
+    if measure(line) < canvas.width:
+        return line
+    return canvas.fit(*(domain if is_at_fault else gateway))  # half a domain says nothing
 
 
 def _list_content(
@@ -319,7 +352,7 @@ def _list_content(
 
 def _draw_organization(box: OrganizationBox, canvas: Canvas, detail: _Detail, is_selected: bool) -> list[Line]:
     sign = _sign_state(box.state) if box.state in ("failed", "warning", "unknown") else ""
-    name = (sign, (box.name, "match" if is_selected else "bold"))
+    name = (sign, (box.name, "match" if is_selected else "dim" if box.state == AFFECTED else "bold"))
     if detail is _Detail.ORGANIZATIONS:
         return [_spread(canvas, name, _draw_nodes(box.nodes, canvas.width // 2))]
     has_room = max(_NOTES_FROM, cell_len(box.name) + len(box.note) + 3) <= canvas.width

@@ -22,5 +22,7 @@ def name_cause(finding: Finding) -> str:
     """The kind of a finding's cause, short enough for a row of a list."""
     if finding.code == "HELM-GONE":  # the title of this code covers every kind of object
         return clean(f"{'An' if finding.kind[:1] in 'AEIOU' else 'A'} {finding.kind} is missing")
+    if finding.code == "WL-ZERO" and finding.facts.node:
+        return "Scaled to 0"
     entry = BY_CODE.get(finding.code)
     return clean(entry.title if entry is not None else finding.cause)

@@ -3,23 +3,36 @@
 from __future__ import annotations
 
 from bevel_tui.diagnosis.health.judge import judge_health, judge_links
-from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.relations.network_presence import is_installed
 from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.network.wizard import choices, fields, questions, tables
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.proposals import role_field
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
 from bevel_tui.views.checks import find_links
-from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, find_worst, name_role
+from bevel_tui.views.drawing import (
+    AFFECTED,
+    PLANNED,
+    ClusterBox,
+    Drawing,
+    DrawnNode,
+    OrganizationBox,
+    dim_blocked_links,
+    find_worst,
+    name_role,
+)
+from bevel_tui.views.fault_marks import FaultMarks, locate_faults
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, find_network
 from bevel_tui.views.state_labels import few
 
 #: the most signs for one role; the rules refuse larger numbers, but the user may have typed one
 _MOST_NODES = 100
 _WORKLOADS = ("StatefulSet", "Deployment")
+#: the links of a node's path that all connections from other clusters use
+_ENTRANCE = ("name", "load balancer", "gateway")
 
 
 def describe_draft(draft: Draft) -> Drawing:
@@ -65,82 +78,111 @@ def _list_planned_nodes(draft: Draft, index: int) -> tuple[DrawnNode, ...]:
 
 
 def describe_snapshot(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis) -> Drawing:
-    """The running networks of a snapshot, with the states of the overview."""
+    """The running networks of a snapshot. Only the diagnosis marks a fault, and only a passed test gives a tick."""
+    marks = locate_faults(snapshot, diagnosis)
     # a cluster without organizations only has a network that is not shown
     rows = [row for row in overview.clusters if row.organizations or row.state != "ok" or not snapshot.networks]
-    clusters = tuple(_describe_cluster(snapshot, row, diagnosis) for row in rows)
-    return Drawing(clusters, judge_links(snapshot) | find_links(snapshot.checks))
+    clusters = tuple(_describe_cluster(snapshot, row, marks) for row in rows)
+    return Drawing(clusters, dim_blocked_links(_judge_links(snapshot, marks), clusters) | marks.mark_links())
 
 
-def _describe_cluster(snapshot: Snapshot, cluster: ClusterRow, diagnosis: Diagnosis) -> ClusterBox:
-    organizations, gateway_states = [], []
-    for row in cluster.organizations:
-        if row.place.organization is None:
-            gateway_states.append(row.state)
-            continue
-        nodes = tuple(node for _, node in list_running_nodes(snapshot, row, diagnosis))
-        note = "" if row.height is None else f"block {row.height}"
-        organizations.append(OrganizationBox(row.place.organization, nodes, row.state, note, row.place.network))
-    gateway = " ".join(cluster.addresses) or ("gateway" if gateway_states else "")
-    domains = dict.fromkeys(name for network in snapshot.networks if (name := network.domains.get(cluster.cluster)))
-    gateway_state = find_worst(gateway_states)
-    return ClusterBox(cluster.cluster, tuple(organizations), cluster.state, gateway, gateway_state, ", ".join(domains))
+def _judge_links(snapshot: Snapshot, marks: FaultMarks) -> dict[tuple[str, str], str]:
+    """What the nodes and the probe pods report. Nodes keep their old connections when a gateway or a name breaks."""
+    healths = [judge_health(snapshot, network) for network in snapshot.networks]
+    unreachable = {one.state.cluster for health in healths for one in health.broken_links if one.link in _ENTRANCE}
+    reported = judge_links(snapshot)
+    cuts = {link: state for link, state in reported.items() if state == "failed"}
+    links = reported | find_links(snapshot.checks) | cuts
+    for (start, end), state in links.items():
+        is_explained = (start, end) in cuts and (marks.has_error(start) or marks.has_error(end))
+        if is_explained or (state == "ok" and end in unreachable):
+            links[start, end] = AFFECTED
+    return links
+
+
+def _describe_cluster(snapshot: Snapshot, row: ClusterRow, marks: FaultMarks) -> ClusterBox:
+    name = row.cluster
+    organizations = tuple(
+        _describe_organization(snapshot, one, marks) for one in row.organizations if one.place.organization
+    )
+    has_gateway = len(organizations) < len(row.organizations)
+    gateway_mark, domain_mark = marks.mark_part("gateway", name), marks.mark_part("name", name)
+    if row.note or not organizations:  # nothing in it can be read
+        state: str = row.state
+    else:
+        own_marks = (marks.mark_part("cluster", name), gateway_mark, domain_mark)
+        state = find_worst((*own_marks, *(organization.state for organization in organizations)))
+    domains = dict.fromkeys(domain for network in snapshot.networks if (domain := network.domains.get(name)))
+    return ClusterBox(
+        name,
+        organizations,
+        state,
+        " ".join(row.addresses) or ("gateway" if has_gateway or gateway_mark else ""),
+        gateway_mark or _judge_gateway(snapshot, name),
+        ", ".join(domains),
+        domain_state=domain_mark or PLANNED,
+    )
+
+
+def _judge_gateway(snapshot: Snapshot, cluster: str) -> str:
+    """A gateway has passed its test if it accepts all connections from this machine."""
+    statuses = {check.status for check in snapshot.checks if (check.cluster, check.id) == (cluster, "tcp-connect")}
+    if "failed" in statuses:
+        return AFFECTED
+    return "ok" if "ok" in statuses else PLANNED
+
+
+def _describe_organization(snapshot: Snapshot, row: OrganizationRow, marks: FaultMarks) -> OrganizationBox:
+    place, name = row.place, row.place.organization or ""
+    nodes = tuple(node for _, node in list_running_nodes(snapshot, row, marks))
+    states = [node.state for node in nodes] or [row.state]
+    state = find_worst((marks.mark_part("organization", place.cluster, name), *states))
+    return OrganizationBox(name, nodes, state, "" if row.height is None else f"block {row.height}", place.network)
 
 
 def list_running_nodes(
-    snapshot: Snapshot, row: OrganizationRow, diagnosis: Diagnosis
+    snapshot: Snapshot, row: OrganizationRow, marks: FaultMarks
 ) -> list[tuple[SnapshotStep, DrawnNode]]:
-    """The nodes of an organization with the steps of their releases. A release with an endpoint is a node."""
+    """The nodes of an organization with the steps of their releases: its ledger nodes, and releases with an endpoint."""
     place, cluster, organization = row.place, snapshot.cluster(row.place.cluster), row.place.organization or ""
     network = find_network(snapshot, place)
-    broken = _judge_connections(judge_health(snapshot, network), organization)
+    states = judge_health(snapshot, network).nodes
+    ledger_nodes = {one.node.release: one.node for one in states if one.node.organization == organization}
     nodes = []
     for step in network.steps:
         release = str(step.release)
+        ledger_node, has_endpoint = ledger_nodes.get(release), bool(network.list_endpoints(organization, release))
         is_here = (step.cluster, step.organization) == (place.cluster, place.organization)
-        if not is_here or not network.list_endpoints(organization, release):
+        if not is_here or not (has_endpoint or ledger_node):
             continue
-        if row.state in {"unknown", "stopped"}:
-            state: str = row.state
-        elif cluster is None:
-            state = "unknown"
+        if row.state in {"unknown", "stopped"} or cluster is None:
+            state = "stopped" if row.state == "stopped" else "unknown"
         else:
-            state = broken.get(release) or _judge_node(cluster, step, diagnosis)
-        nodes.append((step, DrawnNode(name_role(release, organization), state)))
+            state = _mark_node(_judge_workloads(cluster, step), step, ledger_node, marks)
+        role = ledger_node.role if ledger_node and not has_endpoint else name_role(release, organization)
+        nodes.append((step, DrawnNode(role, state)))
     return nodes
 
 
-def _judge_connections(health: Health, organization: str) -> dict[str, str]:
-    """The states of an organization's nodes that are cut off or have a broken link, by release."""
-    states = {}
-    for state in health.nodes:
-        is_cut_off = any(state.cluster in cut for cut in health.cuts)
-        if state.state == "ready" and state.node.organization == organization and is_cut_off:
-            states[state.node.release] = "warning"
-    for broken in health.broken_links:
-        # a pod that is not ready may only be waiting, which `_judge_node` tells apart
-        if broken.link != "pod" and broken.state.node.organization == organization:
-            states[broken.state.node.release] = judge_link(broken)
-    return states
+def _mark_node(state: str, step: SnapshotStep, ledger_node: LedgerNode | None, marks: FaultMarks) -> str:
+    """The state of a node's workloads with its mark. A cause at a node such as a CA is located at its organization."""
+    if ledger_node is not None:
+        mark = marks.mark_node(ledger_node)
+    else:
+        mark = marks.mark_part("organization", step.cluster, step.organization or "") if state == "waiting" else ""
+    if mark and (mark, state) != (AFFECTED, PLANNED):
+        return mark
+    return AFFECTED if state == "waiting" and marks.has_error(step.cluster) else state
 
 
-def judge_link(broken: BrokenLink) -> str:
-    """The state of a node with a broken link. One that is only behind, or has no vote, still answers."""
-    return "warning" if broken.is_doubt or broken.link in ("blocks", "download", "vote") else "failed"
-
-
-def _judge_node(cluster: ClusterSnapshot, step: SnapshotStep, diagnosis: Diagnosis) -> str:
-    """Whether the workloads of a release have a ready pod. A node without one has failed if its namespace has an error."""
-    has_errors = any(
-        (f.cluster, f.namespace, f.severity) == (cluster.cluster, step.namespace, "error") for f in diagnosis.findings
-    )
+def _judge_workloads(cluster: ClusterSnapshot, step: SnapshotStep) -> str:
+    """Whether the workloads of a release have a ready pod."""
     for kind, namespace, name in (key.split("/", 2) for key in step.renders):
         workload = cluster.find(kind, namespace, name)
         if kind not in _WORKLOADS or (workload is not None and workload.status.flag("readyReplicas")):
             continue
         if not cluster.knows(kind):
             return "unknown"
-        if workload is None and not has_claims(cluster, step) and not is_installed(cluster, step):
-            return "planned"
-        return "failed" if has_errors else "waiting"
+        is_new = workload is None and not has_claims(cluster, step) and not is_installed(cluster, step)
+        return PLANNED if is_new else "waiting"
     return "ok"

@@ -47,6 +47,7 @@ _STATES: dict[str, tuple[str, str, str, str]] = {
     "unknown": ("unknown", "?", "?", "yellow"),
     "absent": ("not installed", "·", ".", "dim"),
     "stopped": ("stopped", "■", "#", "dim"),
+    "affected": ("affected", "◌", "o", "dim"),
 }
 
 

@@ -143,7 +143,7 @@ def test_only_the_node_with_the_fault_is_marked() -> None:
     snapshot = image_gone()
     diagnosis = api.diagnose(snapshot)
     east, west = describe_snapshot(snapshot, overview(snapshot, diagnosis), diagnosis).clusters
-    assert east.organizations[0].nodes == (*[DrawnNode("validator", "ok")] * 4, DrawnNode("member", "failed"))
+    assert east.organizations[0].nodes == (*[DrawnNode("validator", "affected")] * 4, DrawnNode("member", "failed"))
     assert (east.state, west.state) == ("failed", "ok")
 
 

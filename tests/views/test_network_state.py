@@ -86,7 +86,7 @@ def test_nodes_that_were_never_installed_are_not_starting():
 def test_the_drawing_of_an_unfinished_network_is_not_red():
     snapshot = recorded.unfinished()
     (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
-    assert {cluster.state for cluster in summary.drawing.clusters} == {"absent"}
+    assert {cluster.state for cluster in summary.drawing.clusters} == {"planned"}
 
 
 def test_the_end_of_a_run_has_the_same_states():

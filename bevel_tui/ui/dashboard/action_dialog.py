@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING
 from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
-from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource, is_fix
 from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, offer_answers, show_waiting
 from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
@@ -32,11 +33,12 @@ A headless run stops at its time limit. To resume the run with a longer time lim
   bevel-tui deploy --preset FILE --timeout 2h"""
 
 
-def name_action(action: Action) -> str:
-    """Such as ``Restart the pod: peer0-0``."""
+def name_action(action: Action, *others: Action) -> str:
+    """Such as ``Restart the pod: peer0-0``. The `others` are of the same kind."""
     is_whole_network = action.kind == "retry-release" and action.namespace is None
     # a button has one line, and would drop a longer name altogether
     name = action.name if len(action.name) <= 36 else f"…{action.name[-35:]}"
+    name = join_names((name, *(other.name for other in others)), most=3)
     return clean(f"{'Deploy the network again' if is_whole_network else ACTION_KINDS[action.kind][1]}: {name}")
 
 
@@ -44,6 +46,36 @@ def find_managed_verb(finding: Finding) -> str:
     """The action of `NetworkActions` that ends a finding. Empty if there is none."""
     verb = "renew" if finding.code in RENEWABLE else read_verb(finding.command)
     return verb if verb in _MANAGED else ""
+
+
+def list_common_fixes(source: SnapshotSource, group: Sequence[Finding]) -> list[Action]:
+    """The fix of each finding of a row. Empty unless all have a fix of the same kind that can run without a deployment."""
+    fixes = {}
+    for finding in group:
+        action = next(iter(source.actions(finding)), None)
+        if action is None or not is_fix(action, finding) or action.kind == "retry-release" or action.objection:
+            return []
+        fixes[action.command] = action
+    return list(fixes.values()) if len({action.kind for action in fixes.values()}) == 1 else []
+
+
+def confirm_fixes(screen: Screen[None], source: SnapshotSource, actions: Sequence[Action]) -> None:
+    """Ask once for several actions of one kind. They run one after the other, until one fails."""
+    text = "\n\n".join(clean(f"{action.name}: {action.effect}") for action in actions)
+
+    def start() -> None:
+        screen.run_worker(_carry_out(screen, source, actions), name=actions[0].kind)
+
+    title = f"{name_action(*actions)}?"
+    offer_answers(screen.app, title, text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
+
+
+async def _carry_out(screen: Screen[None], source: SnapshotSource, actions: Sequence[Action]) -> None:
+    for action in actions:
+        result = await source.act(action)
+        screen.notify(clean(result.message), severity="information" if result.ok else "error")
+        if not result.ok:
+            return
 
 
 def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject) -> None:
@@ -87,13 +119,9 @@ def _begin_action(screen: Screen[None], source: SnapshotSource, action: Action) 
 
 
 def _confirm_action(screen: Screen[None], source: SnapshotSource, action: Action, effects: Sequence[str] = ()) -> None:
-    async def carry_out() -> None:
-        result = await source.act(action)
-        screen.notify(clean(result.message), severity="information" if result.ok else "error")
-
     def start() -> None:
         if action.kind != "retry-release":
-            screen.run_worker(carry_out(), name=action.kind)
+            screen.run_worker(_carry_out(screen, source, [action]), name=action.kind)
         elif source.retry is None or action.network is None:
             screen.notify(clean(f"Run this command: {action.command}"), severity="warning")
         else:

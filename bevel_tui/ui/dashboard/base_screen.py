@@ -12,6 +12,7 @@ from textual.app import SuspendNotSupported
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
+from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.shell import kubectl
@@ -22,11 +23,15 @@ from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.help import Hint
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.widgets.dialog import notify_errors, show_waiting
 from bevel_tui.ui.widgets.table import Table
+from bevel_tui.views.deployment.run_problems import list_record_texts
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import format_problem, from_finding
 from bevel_tui.views.state_labels import clean
 
+#: findings that end when the user sets DNS records
+_RECORD_CODES = ("DNS-RECORD", "DNS-WRONG")
 ACT = Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm")
 #: for screens with a list of objects or findings
 INSPECT = (
@@ -58,7 +63,7 @@ class SourceScreen(BaseScreen):
         Binding(
             "r", "checks", "Check now", show=False, id="dashboard.checks", tooltip="Run the reachability checks again"
         ),
-        Binding("exclamation_mark", "shell", "Shell", show=False, id="dashboard.shell", tooltip="Open a shell"),
+        Binding(NO_KEY, "shell", "Shell", show=False, id="dashboard.shell", tooltip="Open a shell"),
         FILTER,
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Jump to a panel by a letter"),
     ]
@@ -130,11 +135,22 @@ class SourceScreen(BaseScreen):
             offer_actions(self, self.source, about)
 
     def action_copy(self) -> None:
-        """Copy the command of the selected finding, or all of it."""
+        """Copy the command of the selected finding, its DNS records, or all of it."""
         if (finding := self.selected_finding()) is not None:
             texts = [("Command", finding.command)] if finding.command else []
             texts.append(("Finding", format_problem(from_finding(finding), evidence=True)))
-            self.app.push_screen(CopyDialog(*texts))
+            if finding.code in _RECORD_CODES:
+                self.run_worker(self._offer_records(finding, texts), name="records", group="records", exclusive=True)
+            else:
+                self.app.push_screen(CopyDialog(*texts))
+
+    async def _offer_records(self, finding: Finding, texts: list[tuple[str, str]]) -> None:
+        """Offer the DNS records of the finding's cluster in the providers' formats, before the other texts."""
+        records: list[tuple[str, str]] = []
+        with notify_errors(self.app), show_waiting(self.app, "Reading the DNS records..."):
+            records = list_record_texts(await self.source.read_open_domains(finding.cluster))
+        if self.is_current:
+            self.app.push_screen(CopyDialog(*records, *texts))
 
     def commands(self) -> Iterable[PaletteCommand]:
         yield PaletteCommand("Check now", "Run the reachability checks again", self.action_checks)

@@ -4,20 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import cast
 
 from textual import on
 from textual.app import ComposeResult
 from textual.containers import Vertical
 from textual.content import Content
+from textual.widget import Widget
 from textual.widgets import Static
 
 from bevel_tui.records.findings import Finding
-from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, name_action
+from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, list_common_fixes, name_action
 from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, is_fix
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.finding_groups import describe_cause, group_by_cause
+from bevel_tui.views.finding_groups import describe_cause
 from bevel_tui.views.problems import draw_problem, format_error
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas, wrap
@@ -43,7 +46,7 @@ class FindingsTab(Vertical):
         self.set_class(bool(source.diagnosis.findings), "-found")
         self.query_one(Findings).show(source.diagnosis)
         if source.snapshot is not None:
-            note.update(Content(_explain_no_findings(source)))
+            note.update(Content(_explain_no_findings(source, _name_key(self, "menu"))))
         elif source.problem is not None:
             note.update(Content("\n".join(map(clean, format_error(source.problem).splitlines()))))
         self._show_selected()
@@ -51,48 +54,54 @@ class FindingsTab(Vertical):
     @on(Findings.NodeHighlighted)
     @on(Lines.Resized)
     def _show_selected(self) -> None:
-        tree, box, diagnosis = self.query_one(Findings), self.query_one("#preview", Lines), self._source.diagnosis
-        finding = tree.selected
-        if finding is None or tree.cursor_node is None or not box.size.width:  # the first layout sends `Resized`
-            return
-        groups = group_by_cause(diagnosis.roots) if tree.cursor_node.parent is tree.root else []
-        group = next((group for group in groups if group[0].id == finding.id), [finding])
-        box.show(draw_cause(self._source, group, Canvas(min(box.room, 120))), finding.id)
+        group, box = self.query_one(Findings).selected_group, self.query_one("#preview", Lines)
+        if group and box.size.width:  # the first layout sends `Resized`
+            box.show(draw_cause(self, self._source, group, Canvas(min(box.room, 120))), group[0].id)
 
 
-def draw_cause(source: SnapshotSource, group: Sequence[Finding], canvas: Canvas) -> list[Line]:
+def _name_key(widget: Widget, action: str) -> str:
+    return cast("BaseScreen", widget.screen).name_key(action)
+
+
+def draw_cause(widget: Widget, source: SnapshotSource, group: Sequence[Finding], canvas: Canvas) -> list[Line]:
     """Findings with one cause in four parts. A key that runs the command takes the command's place."""
     problem = replace(describe_cause(source.diagnosis, group, is_brief=True), code="")
-    key, offer = _find_offer(source, group[0])
-    if offer and problem.effect != "reads":  # the question before the action has the command and its effect
+    action, offer = _find_offer(source, group)
+    key = _name_key(widget, action) if offer else ""
+    if key and problem.effect != "reads":  # the question before the action has the command and its effect
         problem = replace(problem, command="", effect="")
     lines = draw_problem(problem, canvas, evidence=False)
-    if offer:
+    if key:
         lines += wrap(canvas, ("  Press    ", "dim"), (f" {key} ", "reverse cyan"), (f" {offer}", "bold"), hang=15)
     return lines
 
 
-def _find_offer(source: SnapshotSource, finding: Finding) -> tuple[str, str]:
-    """The key that helps with a finding, and what it does. Empty if there is none."""
+def _find_offer(source: SnapshotSource, group: Sequence[Finding]) -> tuple[str, str]:
+    """The screen's action that helps with these findings, and what it does. Empty if there is none."""
+    finding = group[0]
     if source.readonly:
         return "", ""
     if finding.code == "NET-PARTITION":  # the checks from this machine see nothing of it
-        return "^t", "Test the connections from a pod in each cluster"
+        return "test_paths", "Test the connections from a pod in each cluster"
     if source.manage is not None and (verb := find_managed_verb(finding)):
-        return "a", verb.capitalize()
+        return "act", verb.capitalize()
+    if len(fixes := list_common_fixes(source, group)) > 1:
+        return "act", name_action(*fixes)
     first = next(iter(source.actions(finding)), None)
-    return ("a", name_action(first)) if first is not None and is_fix(first, finding) else ("", "")
+    return ("act", name_action(first)) if first is not None and is_fix(first, finding) else ("", "")
 
 
-def _explain_no_findings(source: SnapshotSource) -> str:
+def _explain_no_findings(source: SnapshotSource, menu_key: str) -> str:
     states = source.states
     if not states:
         return (
             "bevel-tui has not deployed a network to these clusters. To deploy one: bevel-tui deploy --preset FILE.\n\n"
-            "To adopt a network deployed with Bevel's playbooks, Flux, Argo CD or Helm, press O."
+            "To adopt a network deployed with Bevel's playbooks, Flux, Argo CD or Helm, choose Adopt in the command palette."
         )
     if any(state.name == "stopped" for state in states.values()) and not source.has_nodes:
-        return "Press m to resume the network, or to delete its data."
+        return (
+            f"Press {menu_key} to resume the network, or to delete its data." if menu_key else "The network is stopped."
+        )
     if not source.has_nodes:
         return "Nothing is left to watch. To deploy a network: bevel-tui deploy --preset FILE"
     is_known = all(state.name == "running" for state in states.values())

@@ -119,7 +119,7 @@ class NodesTab(Horizontal):
         if row is None:
             box.show([])
         elif row.cause is not None and row.condition.state != "ok":
-            box.show(draw_cause(self._source, [row.cause], canvas), row.key)
+            box.show(draw_cause(self, self._source, [row.cause], canvas), row.key)
         else:
             box.show(_describe_node(row, *self._format_usage(row), canvas), row.key)
         self.follow_log()

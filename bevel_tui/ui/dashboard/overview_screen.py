@@ -20,7 +20,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
-from bevel_tui.ui.dashboard.action_dialog import offer_actions
+from bevel_tui.ui.dashboard.action_dialog import confirm_fixes, find_managed_verb, list_common_fixes, offer_actions
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
@@ -84,7 +84,7 @@ class DashboardScreen(NetworkScreen):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False, tooltip="Findings: causes and remedies"),
         Binding("2", "tab('checks')", "Checks", id="dashboard.tab-checks", show=False, tooltip="Checks: which host names answer"),
-        Binding("3,6", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and log"),
+        Binding("3", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and log"),
         Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes since you opened this"),
         Binding("5", "tab('places')", "Clusters", id="dashboard.places", show=False, tooltip="Clusters, releases and objects"),
         Binding(NO_KEY, "tab('checks')", id="dashboard.matrix", show=False),
@@ -94,8 +94,8 @@ class DashboardScreen(NetworkScreen):
         Binding("b", "ledger", "Blocks", id="dashboard.ledger", tooltip="Watch blocks and transactions"),
         Binding("o", "connect", "Connect", id="dashboard.connect", tooltip="Show endpoints and files for applications"),
         *VERBS,
-        Binding("O", "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
-        Binding("A", "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for your own assistant"),
+        Binding(NO_KEY, "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
+        Binding(NO_KEY, "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for your own assistant"),
         Binding("u", "filter", "Problems only", id="dashboard.filter", show=False, tooltip="In Checks: show all names, or only problems"),
         Binding("ctrl+t", "test_paths", "Test links", id="dashboard.test", tooltip="Test the connections from a pod in each cluster"),
     ]  # fmt: skip
@@ -157,8 +157,7 @@ class DashboardScreen(NetworkScreen):
 
     def _show_states(self, snapshot: Snapshot, nodes: list[NodeRow]) -> None:
         canvas, box = Canvas(self.app.size.width - 2), self.query_one("#ledgers", Lines)
-        menu_key = self.app.get_key_display(MANAGE) if self.check_action("menu", ()) else ""
-        lines = draw_states(self.source.states, nodes, canvas, menu_key=menu_key)
+        lines = draw_states(self.source.states, nodes, canvas, menu_key=self.name_key("menu"))
         lines += draw_notes(snapshot, self.source.diagnosis, canvas) if self.source.has_nodes else []
         box.styles.height = min(len(lines), self.app.size.height // 3)
         box.show(lines)
@@ -298,7 +297,11 @@ class DashboardScreen(NetworkScreen):
     def action_act(self) -> None:
         """Choose an action for the selected row. Those of a cluster or an organization are about the network."""
         target = self._read_selection().target
-        if target is not None and (isinstance(target, Finding) or self.source.actions(target)):
+        group = self.query_one(Findings).selected_group if self._tabs.current == "findings" else ()
+        fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
+        if len(fixes) > 1:
+            confirm_fixes(self, self.source, fixes)
+        elif target is not None and (isinstance(target, Finding) or self.source.actions(target)):
             offer_actions(self, self.source, target)
         elif self.check_action("menu", ()):
             self.action_menu()

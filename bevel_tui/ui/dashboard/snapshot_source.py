@@ -18,11 +18,13 @@ from textual.app import App
 
 from bevel_tui import api
 from bevel_tui.api.repairs import add_deployment
+from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
 from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.model import Network
 from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -57,6 +59,8 @@ ACTION_KINDS = {
     "rerun-checks": ("Ledger", "Run the checks again"),
 }
 Tab = Literal["yaml", "events", "logs"]
+#: seconds for which the results of probe pods are shown. Nothing repeats them, and an old tick would mislead
+_POD_CHECK_LIFETIME = 300.0
 #: deploys the network of this name again, on a screen of its own
 Retry = Callable[[str], None]
 
@@ -126,6 +130,7 @@ class SnapshotSource:
         self.watch: Watching | None = None
         #: results of pods that the user has started
         self._pod_checks: tuple[CheckResult, ...] = ()
+        self._pod_checks_expire = 0.0
         self._checked_at: float | None = None
         self._is_probing = is_probing
         #: the networks that have been deployed since the dashboard was opened
@@ -164,15 +169,17 @@ class SnapshotSource:
             await asyncio.sleep(_USAGE_PERIOD)
 
     def add_checks(self, results: Sequence[CheckResult]) -> None:
-        """Show these results of pods in the clusters until later ones replace them."""
+        """Show these results of pods in the clusters until later ones replace them, or they expire."""
         self._pod_checks = tuple(results)
+        self._pod_checks_expire = self._clock() + _POD_CHECK_LIFETIME
         if self.snapshot is not None:
             own_checks = tuple(check for check in self.snapshot.checks if check.vantage == "here")
             snapshot = replace(self.snapshot, checks=own_checks)
             self._store_snapshot(self._with_pod_checks(snapshot), self.diagnosis)
 
     def _with_pod_checks(self, snapshot: Snapshot) -> Snapshot:
-        return replace(snapshot, checks=(*snapshot.checks, *self._pod_checks)) if self._pod_checks else snapshot
+        is_recent = self._pod_checks and self._clock() < self._pod_checks_expire
+        return replace(snapshot, checks=(*snapshot.checks, *self._pod_checks)) if is_recent else snapshot
 
     def _diagnose(self, snapshot: Snapshot) -> tuple[Snapshot, Diagnosis]:
         diagnosis = api.diagnose(snapshot, kubeconfig=self.kubeconfig)
@@ -215,6 +222,13 @@ class SnapshotSource:
         """The network of this name, from its clusters or from a preset."""
         networks = self.watch.networks() if self.watch is not None else ()
         return next((network for network in networks if network.name == name), None)
+
+    async def read_open_domains(self, cluster: str) -> list[DomainState]:
+        """The domains of a cluster whose DNS records are missing or wrong. Raises BevelError."""
+        networks = self.watch.networks() if self.watch is not None else ()
+        options = RunOptions(kubeconfig=self.kubeconfig)
+        states = await gather_all(api.domains(network, options) for network in networks if network.name in self.states)
+        return [domain for domains in states for domain in domains if domain.cluster == cluster and not domain.ready]
 
     def actions(self, about: Subject) -> tuple[Action, ...]:
         """The possible actions for a finding, or for an object of the newest snapshot. Those that fix a finding come first."""

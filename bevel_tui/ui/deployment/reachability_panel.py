@@ -114,16 +114,14 @@ class ReachabilityPanel(Lines):
 
     @property
     def rows(self) -> list[HostRow]:
-        """The rows that the filters leave. If a failure has more rows than fit, rows that are alike are folded."""
+        """The rows that the filters leave. Beside a failure, rows that are alike are folded."""
         rows = [
             row
             for row in self.rows_by_origin.get(self.origin, ())
             if (is_bad(row.state) or not self._only_problems) and is_match(f"{row.host} {row.answer}", self.pattern)
         ]
-        room = self.content_region.height - (4 if self._has_words_beside else 13 if self._is_tall else 7)
-        is_long = len(rows) + len({row.cluster for row in rows}) > room
-        if is_long and not self.pattern and any(row.state == "failed" for row in rows):
-            return fold_rows(rows, keep=self._unfolded, most_alike=max(3, room // 2))
+        if not self.pattern and any(row.state == "failed" for row in rows):
+            return fold_rows(rows, keep=self._unfolded)
         return rows
 
     @property

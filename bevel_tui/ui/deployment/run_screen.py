@@ -225,10 +225,10 @@ class DeployScreen(BaseScreen):
         if view.list_awaited_domains():
             offers["copy"] = "Press {} to copy the records, also in the format of your DNS provider."
             if write_sandbox_update(view):
-                offers["copy"] = "If they do not appear, press {} for a command that creates them."
+                offers["copy"] = "Press {} for a command that sets the records in the sandbox."
         if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._from_wizard:
             offers["back"] = "To resume, press {} and deploy again."
-        hints = [text.format(key) for action, text in offers.items() if (key := self._name_key(action))]
+        hints = [text.format(key) for action, text in offers.items() if (key := self.name_key(action))]
         with_help(self.query_one(NetworkMap), f"{''.join(hints[:1])}\n\n{NetworkMap.help_text}")
         self._show_hint(self.focused)
 
@@ -252,11 +252,6 @@ class DeployScreen(BaseScreen):
         is_sized_by_styles = self.has_class("-narrow") if self._shows_steps else is_idle or self.has_class("-low")
         room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
         self.query_one("#needs").styles.height = None if is_sized_by_styles else min(line_count, room)
-
-    def _name_key(self, action: str) -> str:
-        """The key of an action, which the user's keymap may have changed."""
-        bindings = [active.binding for active in self.active_bindings.values() if active.binding.action == action]
-        return self.app.get_key_display(bindings[-1]) if bindings else ""
 
     def _write_example_call(self) -> str:
         """A call of the first endpoint that this machine can reach; empty if there is none."""

@@ -109,7 +109,7 @@ async def _read_stored(network: Network, kubeconfig: str | None) -> Network:
         raise BevelError(
             Code.USAGE,
             f"No cluster that responds stores the preset of network {network.name}. Nothing was changed.",
-            remedy="In the dashboard, press E to see what your preset would change, and deploy it from there.",
+            remedy="In the dashboard, choose Manage and then Edit to see what your preset would change, and deploy it from there.",
         )
     return deployed
 

@@ -53,7 +53,7 @@ class CopyDialog(ModalScreen[None]):
         self.app.copy_to_clipboard(text)
         self.dismiss()
         self.app.notify(
-            f"{title} copied. If you cannot paste it, your terminal does not support copying. Press s to save the text to a file."
+            f"{title} copied. If you cannot paste it, your terminal does not support copying. Open the dialog again to save it to a file."
         )
 
     def action_save(self) -> None:

@@ -20,8 +20,8 @@ class NetworkMap(Lines):
 
     help_text = (
         "Select a cluster or an organization with the arrow keys. Enter opens it.\n\n"
-        "Each sign is a node: ○ planned, ◐ starting, ● ready, ✗ failed. The lower edge of a box names the cluster's gateway. "
-        "A dotted link has not been tested; ✓ and ✗ show whether pods reach the gateway of the other cluster."
+        "Each sign is a node: ○ planned, ◐ starting, ● ready. The lower edge of a box names the cluster's gateway and domain. "
+        "✗ marks the cause of a fault, and ◌ what suffers from it. A link or a gateway has ✓ if it passed a recent test."
     )
     DEFAULT_CSS = "NetworkMap { height: 1; padding: 0 0 0 1; overflow-y: hidden; background: $background; }"
     BINDINGS: ClassVar[list[BindingType]] = [

@@ -14,6 +14,7 @@ from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes, list_node_
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.finding_subject import name_cause
+from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, judge_networks, list_unfinished
 from bevel_tui.views.one_network import select_network
@@ -60,6 +61,7 @@ def forget_state(summary: NetworkSummary) -> NetworkSummary:
 
 def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[NetworkSummary]:
     """A summary of each network that is in the clusters, by name."""
+    diagnosis = add_node_names(diagnosis, snapshot)
     states = judge_networks(snapshot, diagnosis, is_asking=True)
     return [
         _summarize(facts, states[facts.name], *select_network(snapshot, diagnosis, facts.name))

@@ -10,13 +10,14 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import ContainerSpec, Pod
 from bevel_tui.records.snapshot import PlannedEndpoint, Snapshot, SnapshotStep
-from bevel_tui.views.drawing import DrawnNode
-from bevel_tui.views.network_drawings import judge_link, list_running_nodes
+from bevel_tui.views.drawing import AFFECTED, DrawnNode
+from bevel_tui.views.fault_marks import locate_faults
+from bevel_tui.views.network_drawings import list_running_nodes
 from bevel_tui.views.objects import ScreenSubject, find_pods
 from bevel_tui.views.overview import OrganizationRow, Overview, find_network, list_figures, sum_up_figures
 from bevel_tui.views.time_formats import format_age
@@ -77,11 +78,12 @@ class NodeRow:
 
 def list_node_rows(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis) -> list[NodeRow]:
     """The nodes of all organizations: those with a problem first, the others in the order of the overview."""
+    marks = locate_faults(snapshot, diagnosis)
     rows = [
         _make_row(snapshot, diagnosis, organization, step, node)
         for cluster in overview.clusters
         for organization in cluster.organizations
-        for step, node in list_running_nodes(snapshot, organization, diagnosis)
+        for step, node in list_running_nodes(snapshot, organization, marks)
     ]
     return sorted(rows, key=lambda row: {"failed": 0, "warning": 1}.get(row.condition.state, 2))
 
@@ -141,21 +143,28 @@ def _judge_condition(drawn_state: str, pods: Sequence[Pod], step: SnapshotStep, 
     if state is not None and state.silent_programs:
         return Condition("failed", "no answer", f"its pod runs, but {state.silent_programs[0]} does not answer")
     if state is None or state.state == "unseen":
-        return Condition(drawn_state, "running" if drawn_state == "ok" else "unknown")
+        is_down = drawn_state in ("failed", "waiting", AFFECTED) and state is None
+        words = _describe_pods(pods) if is_down else "running" if drawn_state == "ok" else "unknown"
+        return Condition(drawn_state, words)
     if state.state != "ready":
-        return Condition("waiting" if drawn_state == "ok" else drawn_state, _describe_pods(pods))
+        return Condition({"ok": "waiting", AFFECTED: "failed"}.get(drawn_state, drawn_state), _describe_pods(pods))
     return _judge_ready_node(state, health)
 
 
 def _judge_ready_node(state: NodeState, health: Health) -> Condition:
     for broken in health.broken_links:
         if broken.state.node == state.node:
-            return Condition(judge_link(broken), _LINK_WORDS.get(broken.link, "unreachable"), broken.reason)
+            return Condition(_judge_link(broken), _LINK_WORDS.get(broken.link, "unreachable"), broken.reason)
     if others := sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster}):
         return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
         return Condition("warning", "no leader")
     return Condition("ok", "healthy") if state.is_working else Condition("ok", "running", "its program was not asked")
+
+
+def _judge_link(broken: BrokenLink) -> str:
+    """The state of a node with a broken link. One that is only behind, or has no vote, still answers."""
+    return "warning" if broken.is_doubt or broken.link in ("blocks", "download", "vote") else "failed"
 
 
 def _describe_pods(pods: Sequence[Pod]) -> str:

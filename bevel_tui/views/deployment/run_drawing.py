@@ -7,14 +7,17 @@ from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.views.checks import find_links
+from bevel_tui.views.deployment.run_problems import list_wrong_records
 from bevel_tui.views.deployment.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, RunTopic, assign_topics, order_titles
 from bevel_tui.views.drawing import (
+    AFFECTED,
     PLANNED,
     ClusterBox,
     Drawing,
     DrawnNode,
     OrganizationBox,
     Phase,
+    dim_blocked_links,
     find_worst,
     name_role,
 )
@@ -24,15 +27,19 @@ from bevel_tui.views.state import RunView
 
 #: the notes of a topic without nodes, by its state
 _NOTES = {"ok": "ready", "running": "in progress", "warning": "in progress", "failed": "failed"}
+#: the topic that is at fault, by the category of a failed check. The other categories are about a node
+_SHARED_PARTS = {"dns": DNS, "gateway": GATEWAY, "connection": GATEWAY}
 _CLUSTER_NOTES = {"running": "starting", "ok": "runs on this machine"}
 
 
-def describe_run(view: RunView, *, with_topics: bool = True, failed_steps: Collection[str] = ()) -> Drawing:
-    """The network of a run, as far as the run has come. The nodes of `failed_steps` are drawn as failed."""
+def describe_run(view: RunView, *, with_topics: bool = True, step_states: Mapping[str, str] | None = None) -> Drawing:
+    """The network of a run, as far as the run has come. `step_states` replaces the states of some nodes."""
     topics = assign_topics(view)
     titles = order_titles(view, topics) if with_topics else ()
     clusters = [
-        _describe_cluster(view, cluster, _list_phases(view, cluster, topics, titles) if titles else None, failed_steps)
+        _describe_cluster(
+            view, cluster, _list_phases(view, cluster, topics, titles) if titles else None, step_states or {}
+        )
         for cluster in view.clusters.values()
         if cluster.name
     ]
@@ -41,23 +48,49 @@ def describe_run(view: RunView, *, with_topics: bool = True, failed_steps: Colle
 
 
 def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawing:
-    """The network of a run with the results of `checks`. A node has failed if one of its host names has."""
-    failed_hosts = {row.host for row in list_rows_by_origin(checks).get(HERE, ()) if row.state == "failed"}
+    """The network of a run with the results of `checks`. The first broken link on the way to a host name is marked."""
+    problems = _list_host_problems(checks)
+    states = {host: AFFECTED if check.category in _SHARED_PARTS else "failed" for host, check in problems.items()}
+    hosts = ((endpoint.id, split_target(endpoint.url)[0]) for endpoint in view.endpoints)
     # the id of an endpoint begins with that of its release
-    failed_steps = {each.id.rpartition("/")[0] for each in view.endpoints if split_target(each.url)[0] in failed_hosts}
-    drawing = describe_run(view, with_topics=False, failed_steps=failed_steps)
-    links = find_links(checks)
-    cut_off = {name for pair, state in links.items() if state == "failed" for name in pair}
-    clusters = tuple(replace(box, state="failed") if box.name in cut_off else box for box in drawing.clusters)
-    return replace(drawing, clusters=clusters, links=links, fills_width=True)
+    step_states = {name.rpartition("/")[0]: states[host] for name, host in hosts if host in states}
+    drawing = describe_run(view, with_topics=False, step_states=step_states)
+    clusters = [_mark_shared_parts(box, _find_failed_topics(problems, box.name)) for box in drawing.clusters]
+    links = dim_blocked_links(find_links(checks), clusters)
+    return replace(drawing, clusters=tuple(clusters), links=links, fills_width=True)
+
+
+def _list_host_problems(checks: Sequence[CheckResult]) -> dict[str, CheckResult]:
+    """The first failed check of each host name, from this machine."""
+    if all(check.status != "failed" for check in checks):
+        return {}
+    rows = list_rows_by_origin(checks).get(HERE, ())
+    return {row.host: row.problem for row in rows if row.host and row.state == "failed" and row.problem}
+
+
+def _find_failed_topics(problems: Mapping[str, CheckResult], cluster: str) -> set[str]:
+    categories = {check.category for check in problems.values() if check.cluster == cluster}
+    return {topic for category, topic in _SHARED_PARTS.items() if category in categories}
+
+
+def _mark_shared_parts(box: ClusterBox, failed_topics: Collection[str]) -> ClusterBox:
+    if not failed_topics:
+        return box
+    return replace(
+        box,
+        state="failed",
+        gateway=box.gateway or "gateway",
+        gateway_state="failed" if GATEWAY in failed_topics else PLANNED,
+        domain_state="failed" if DNS in failed_topics else PLANNED,
+    )
 
 
 def _describe_cluster(
-    view: RunView, cluster: ClusterProgress, phases: Sequence[Phase] | None, failed_steps: Collection[str]
+    view: RunView, cluster: ClusterProgress, phases: Sequence[Phase] | None, step_states: Mapping[str, str]
 ) -> ClusterBox:
     """Without `phases`, the box names the gateway and the domains."""
     boxes = tuple(
-        OrganizationBox(name, _list_nodes(view, own, failed_steps), _sum_states(view, own.steps.values()))
+        OrganizationBox(name, _list_nodes(view, own, step_states), _sum_states(view, own.steps.values()))
         for name, own in cluster.organizations.items()
         if name is not None
     )
@@ -68,11 +101,11 @@ def _describe_cluster(
     return replace(box, phases=tuple(phases))
 
 
-def _list_nodes(view: RunView, organization: OrganizationView, failed_steps: Collection[str]) -> tuple[DrawnNode, ...]:
+def _list_nodes(view: RunView, organization: OrganizationView, step_states: Mapping[str, str]) -> tuple[DrawnNode, ...]:
     nodes = []
     for step in organization.steps.values():
         if step.is_node:
-            state = "failed" if step.id in failed_steps else _judge_node(view, step)
+            state = step_states.get(step.id) or _judge_node(view, step)
             nodes.append(DrawnNode(name_role(step.label, str(organization.name)), state))
     return tuple(nodes)
 
@@ -81,12 +114,14 @@ def _list_phases(
     view: RunView, cluster: ClusterProgress, topics: Mapping[str, RunTopic], titles: Sequence[str]
 ) -> list[Phase]:
     phases = []
+    failed_topics = _find_failed_topics(_list_host_problems(view.checks), cluster.name)
     for title in titles:
         steps = [step for step in cluster.steps if topics[step.id].title == title]
         # a preparation shows only while it runs or has failed
         shown = [step for step in steps if topics[step.id].is_counted or step.is_current]
         if counted := [step for step in steps if topics[step.id].is_counted]:
-            phases.append(_describe_topic(view, cluster, title, counted, _sum_states(view, shown)))
+            phase = _describe_topic(view, cluster, title, counted, _sum_states(view, shown))
+            phases.append(phase._replace(state="failed") if title in failed_topics else phase)
     return phases
 
 
@@ -116,8 +151,9 @@ def _describe_gateway(cluster: ClusterProgress, steps: Sequence[StepView], state
 
 
 def _describe_dns(cluster: ClusterProgress, state: str) -> Phase:
-    if state == "running" and any(domain.waiting and domain.ready is None for domain in cluster.domains.values()):
-        return Phase(DNS, "warning", "needs records")
+    awaited = [domain.waiting for domain in cluster.domains.values() if domain.waiting and domain.ready is None]
+    if state == "running" and awaited:
+        return Phase(DNS, "warning", "needs records corrected" if list_wrong_records(awaited) else "needs records")
     return Phase(DNS, state, ", ".join(f"*.{domain}" for domain in cluster.domains))
 
 

@@ -7,10 +7,12 @@ from contextlib import suppress
 from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_topics import name_place
+from bevel_tui.views.finding_likeness import blank_names
 from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
 from bevel_tui.views.run_parts import BAD, StepView, refused
@@ -71,11 +73,16 @@ def list_run_problems(view: RunView) -> list[Problem]:
 
 
 def _list_problems_of_steps(view: RunView) -> Iterator[Problem]:
+    """Problems that differ only in their node get the words of the first one, so that they share a frame."""
+    firsts: dict[tuple[str, ...], Problem] = {}
     has_failed_checks = any(check.status == "failed" for check in view.checks)
     for step in view.list_steps("running", *BAD):
         is_explained = step.kind == "check" and has_failed_checks and not step.findings
-        if not is_explained:
-            yield from list_step_problems(step)
+        names = (step.label, *(finding.name for finding in step.findings))
+        for problem in () if is_explained else list_step_problems(step):
+            words = (blank_names(problem.cause, names), problem.remedy) if problem.severity == "error" else ()
+            first = firsts.setdefault((problem.code, *words), problem)
+            yield replace(problem, cause=first.cause, remedy=first.remedy)
 
 
 def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
@@ -104,7 +111,17 @@ def list_open_domains(view: RunView) -> list[DnsWaiting]:
     return view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
 
 
-def list_record_texts(domains: Sequence[DnsWaiting]) -> list[tuple[str, str]]:
+def list_wrong_records(domains: Sequence[DnsWaiting]) -> list[DnsChange]:
+    """The changes of names that have records already, but with other values."""
+    return [
+        change
+        for domain in domains
+        for change in domain.changes
+        if {record.value for record in change.present or ()} - {record.value for record in change.wanted}
+    ]
+
+
+def list_record_texts(domains: Sequence[DnsWaiting | DomainState]) -> list[tuple[str, str]]:
     """The records of all these domains in each format, as (title, text). A format for one zone has a text for each."""
     from bevel_tui.reachability.dns import record_formats
 
@@ -156,19 +173,26 @@ def _frame_records(view: RunView, actor: str, events: Sequence[DnsWaiting], canv
         state, title = ("running", f"{_CREATORS[actor]} {count}") if actor in _CREATORS else (state, f"Create {count}")
         if budgets := [step.budget for step in steps if step.budget]:
             note = f"time limit: {duration(min(budgets))}"
+    wrong = list_wrong_records(events)
+    if wrong and state == "warning":
+        missing = len({record.name for event in events for record in event.records} - {one.name for one in wrong})
+        title = f"Wrong address in {plural(len(wrong), 'DNS record')}" + (f", and {missing} missing" if missing else "")
     heading = (f"{glyph(state, unicode=canvas.unicode)} {title}", style(state))
     lines = _list_records(events, steps, Canvas(canvas.width - 4))
-    lines += wrap(Canvas(canvas.width - 4), _HELD_BACK) if is_overdue else []
+    lines += wrap(Canvas(canvas.width - 4), _HELD_BACK) if is_overdue and not wrong else []
     return draw_frame(lines, canvas, [heading], edge=style(state), note=note)
 
 
 def _list_records(events: Sequence[DnsWaiting], steps: Sequence[StepView], canvas: Canvas) -> list[Line]:
     records = [record for event in events for record in event.records]
     width = max((len(record.name) for record in records), default=0) + 1
+    present = {change.name: change.present or () for change in list_wrong_records(events)}
     lines: list[Line] = []
     for record in records:
         name, rest = (record.name + ".").ljust(width), f"  {record.ttl}  IN {record.type}  "
-        lines += wrap(canvas, (name, "bold"), (rest, "dim"), (record.value, "bold"), hang=4)
+        values = " ".join(one.value for one in present.get(record.name, ()))
+        instead = (f"  (now {values})" if values else "", style("warning"))
+        lines += wrap(canvas, (name, "bold"), (rest, "dim"), (record.value, "bold"), instead, hang=4)
     for server, answer in dict.fromkeys(pair for event in events for pair in event.servers.items()):
         lines += wrap(canvas, (f"Name server {server} answers: {answer}", "dim"))
     for step in steps:

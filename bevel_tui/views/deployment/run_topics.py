@@ -19,6 +19,15 @@ from bevel_tui.views.state import RunView
 CLUSTER, IMAGES, GATEWAY, DNS, SETUP, CHECKS = "Cluster", "Images", "Gateway", "DNS", "Setup", "Checks"
 _BY_KIND = {"cluster": CLUSTER, "image": IMAGES, "address": GATEWAY, "dns": DNS, "check": CHECKS}
 _BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "Genesis", "keys": "Keys", "key": "Keys"}
+#: what a handoff copies, by a part of the name in its id
+_MATERIALS = (
+    (r"genesis|block", "genesis"),
+    (r"^msp|-ca$|tls|^(doorman|nms|cenm)", "certificates"),
+    (r"nodes?$|peers?\b|node-info", "node addresses"),
+    (r"keys|-did$|verkey|steward", "public keys"),
+    (r"-tx$|^update", "channel settings"),
+    (r"definition", "chaincode definition"),
+)
 _FIRST = (CLUSTER, IMAGES, GATEWAY, DNS)
 _IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "CAs", "Genesis": "the genesis"}
 
@@ -108,7 +117,8 @@ def name_step(step: StepView) -> str:
     if step.kind == "handoff":
         material, _, way = step.id.removeprefix("handoff/").partition("/")
         target = way.rpartition("->")[2].partition("/")[0]
-        return f"copy {material} to {target}" if "->" in way else f"copy {step.id.removeprefix('handoff/')}"
+        words = next((words for pattern, words in _MATERIALS if re.search(pattern, material)), "settings")
+        return f"send {words} to {target}" if "->" in way else f"share {words}"
     if step.kind == "check":
         return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from this machine"
     if step.kind == "keys":

@@ -95,6 +95,19 @@ def image_gone(snapshot: Snapshot | None = None) -> Snapshot:
     return _with(snapshot, "east", objects=objects)
 
 
+def scaled_to_zero(*releases: str) -> Snapshot:
+    """Somebody has scaled these nodes in east to 0."""
+    snapshot = replace(healthy(), ledgers=())
+    east, names = snapshot.cluster("east"), {f"besu-node-{release}" for release in releases}
+    pods = tuple(pod for pod in east.objects["Pod"] if pod["metadata"]["name"].removesuffix("-0") not in names)
+    sets = copy.deepcopy(east.objects["StatefulSet"])
+    for workload in sets:
+        if workload["metadata"]["name"] in names:
+            workload["spec"]["replicas"] = 0
+            workload["status"] = {"replicas": 0}
+    return _with(snapshot, "east", objects={**east.objects, "Pod": pods, "StatefulSet": sets})
+
+
 def argocd() -> Snapshot:
     """Argo CD applies the founder's releases: Helm has no records of them."""
     snapshot = healthy()
@@ -233,7 +246,7 @@ class Played:
             raise BevelError(Code.CLUSTER_UNREACHABLE, f"{kind} {name} cannot be read: forbidden")
         return {
             "kind": kind,
-            "metadata": {"name": name, "namespace": namespace, "managedFields": [1]},
+            "metadata": {"name": name, "namespace": namespace, "managedFields": [{"manager": "helm"}]},
             "spec": {"a": "b"},
         }
 

@@ -87,7 +87,7 @@ async def dashboard(clusters: Clusters, size: tuple[int, int] = (120, 40)) -> As
 
 async def listed(pilot: Pilot[Any]) -> None:
     """Open the list of networks."""
-    await pilot.press("O")
+    await pilot.app.screen.run_action("adopt")
     while not isinstance(pilot.app.screen, AdoptionScreen) or not pilot.app.screen.query_one(DataTable).row_count:
         await pilot.pause(0.02)
     await settle(pilot)
@@ -137,7 +137,7 @@ async def test_a_saved_preset_leads_to_its_dashboard(tmp_path: Path, monkeypatch
 async def test_a_refusal_is_told_and_can_be_repeated() -> None:
     refused = BevelError(Code.ACCESS_DENIED, "You may not read all namespaces.", remedy="Name them: -n NAMESPACE")
     async with dashboard(Clusters(refused)) as pilot:
-        await pilot.press("O")
+        await pilot.app.screen.run_action("adopt")
         await settle(pilot)
         told = pilot.app.screen.query_one("#told", Static)
         while "You may not read" not in str(told.content):

@@ -50,6 +50,7 @@ from tests.ui.dashboard.recorded import (
     healthy,
     image_gone,
     partitioned,
+    scaled_to_zero,
     unasked,
     unfinished,
 )
@@ -119,8 +120,7 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
         assert "Failed to pull image" in text(screen, "events")
         await pilot.press("l")
         await settle(pilot)
-        assert "ready" in list(screen.query_one("#log", Log).lines)
-        assert "\\x1b[31mred?\\x1b[0m" in list(screen.query_one("#log", Log).lines)
+        assert [line[9:] for line in screen.query_one("#log", Log).lines] == ["starting", "red?", "ready"]
         snapshot(pilot, "dashboard-logs")
         await pilot.press("P")
         await settle(pilot)
@@ -263,6 +263,22 @@ async def test_an_action_is_asked_with_its_command_before_it_happens(monkeypatch
         await settle(pilot)
         assert [(a.kind, a.name) for a in done] == [("restart-pod", POD)]
         assert "It was deleted." in source.timeline[-1].text
+
+
+@pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
+async def test_one_confirmation_repairs_all_nodes_of_a_row(size, monkeypatch, snapshot) -> None:
+    done = []
+
+    async def act(action, **_):
+        done.append((action.kind, action.name))
+        return ActionDone(ok=True, message="Done.")
+
+    monkeypatch.setattr(api, "act", act)
+    async with dashboard(Played(scaled_to_zero("validator-1", "validator-2")), size) as (pilot, source):
+        snapshot(pilot, "dashboard-scaled")
+        await pilot.press("a", "d")
+        await drawn(pilot, source, 3)
+        assert done == [("put-back", "validator-1"), ("put-back", "validator-2")]
 
 
 async def test_a_release_is_retried_on_a_screen_of_its_own() -> None:
@@ -509,7 +525,7 @@ async def test_nodes_show_cpu_and_memory_only_with_metrics() -> None:
 
 async def test_a_failed_node_comes_first_with_its_cause() -> None:
     async with dashboard(Played(image_gone()), (80, 24)) as (pilot, _):
-        await pilot.press("6")
+        await pilot.press("3")
         await settle(pilot)
         node = pilot.app.screen.query_one(NodesTab).selected
         assert (node.pod, node.condition.words, node.cause.code) == (POD, "ImagePullBackOff", "POD-IMG-NOTFOUND")

@@ -9,21 +9,25 @@ from textual.command import CommandList
 from textual.pilot import Pilot
 from textual.widgets import ContentSwitcher, DataTable, Input, Log, Tree
 
-from bevel_tui import locations
-from bevel_tui.records.events import FindingRaised
+from bevel_tui import api, locations
+from bevel_tui.records.dns import DomainState
+from bevel_tui.records.events import DnsRecord, FindingRaised
 from bevel_tui.records.findings import Finding
+from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard import network_screen
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.help_screen import HelpScreen
+from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.objects import ScreenSubject
 from tests.ui.dashboard.recorded import JOB, POD, Played, checked, healthy, image_gone, job_failed
 from tests.ui.dashboard.test_dashboard import dashboard, drawn, text
-from tests.ui.snapshot import picture, settle
+from tests.ui.snapshot import picture, running, settle
 
 
 async def press(pilot: Pilot, *keys: str) -> None:
@@ -166,17 +170,17 @@ async def test_each_change_opens_its_subject_and_has_actions(snapshot):
             await press(pilot, "escape", "end")
 
 
-async def test_logs_are_filtered_and_show_times_on_demand():
+async def test_logs_are_filtered_and_show_full_lines_on_demand():
     played = Played(image_gone())
     played.stamped = True
     async with dashboard(played) as (pilot, _):
         await press(pilot, "1", "l")
         log = pilot.app.screen.query_one("#log", Log)
-        assert list(log.lines) == ["starting", "\\x1b[31mred?\\x1b[0m", "ready"]
+        assert [line[9:] for line in log.lines] == ["starting", "red?", "ready"]
         await press(pilot, "T")
         assert log.lines[0] == "2026-11-27T05:00:00Z starting"
         await press(pilot, "T", "slash", *"read", "enter")
-        assert list(log.lines) == ["ready"]
+        assert [line[9:] for line in log.lines] == ["ready"]
 
 
 async def test_one_container_is_chosen():
@@ -232,6 +236,35 @@ async def test_the_copied_prompt_has_the_finding_and_no_secret(monkeypatch):
 
     monkeypatch.setattr(network_screen, "read_secret_values", read_secret_values)
     async with dashboard(Played(image_gone())) as (pilot, _):
-        await press(pilot, "A", "enter")
+        await press(pilot, "ctrl+p", *"prompt")
+        await first_place(pilot, "prompt")
+        await press(pilot, "enter", "enter")
         assert "POD-IMG-NOTFOUND" in pilot.app.clipboard
         assert "hyperledger/besu:23.10.99" not in pilot.app.clipboard
+
+
+async def test_a_keymap_gives_a_rare_action_a_key(monkeypatch):
+    async def read_secret_values(snapshot, kubeconfig):
+        return ()
+
+    monkeypatch.setattr(network_screen, "read_secret_values", read_secret_values)
+    source = SnapshotSource(Played(image_gone()), clock=float)
+    keymap = {"network.destroy": "D", "dashboard.prompt": "A"}
+    async with running(BevelApp(DashboardScreen(source), keymap=keymap), (80, 24)) as pilot:
+        await drawn(pilot, source, 1)
+        await press(pilot, "A")
+        assert isinstance(pilot.app.screen, CopyDialog)
+
+
+async def test_a_dns_finding_offers_its_records_in_the_providers_formats(monkeypatch):
+    async def read_domains(network, options):
+        record = DnsRecord(name="*.west.example.test", type="A", value="127.101.2.1", ttl=300)
+        return [DomainState(cluster="west", domain="west.example.test", mode="manual", records=(record,))]
+
+    monkeypatch.setattr(api, "domains", read_domains)
+    async with dashboard(Played(checked()), (80, 24)) as (pilot, _):
+        assert pilot.app.screen.selected_finding().code == "DNS-WRONG"
+        await press(pilot, "y")
+        assert "DNS records: route53" in picture(pilot.app)
+        await press(pilot, "down", "enter")
+        assert pilot.app.clipboard == "*.west.example.test. 300 IN A 127.101.2.1"

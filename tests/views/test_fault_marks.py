@@ -1,0 +1,130 @@
+"""The drawing marks the place of a fault, dims what suffers from it, and ticks only what has passed a test."""
+
+import json
+import re
+from dataclasses import replace
+from functools import cache
+from pathlib import Path
+
+import pytest
+import yaml
+
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.snapshot_file import from_tree, load
+from bevel_tui.sandbox.faults.catalogue import FAULTS
+from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
+from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
+from bevel_tui.views.drawing import AFFECTED, draw
+from bevel_tui.views.state import RunView
+from bevel_tui.views.state_labels import strip_styles
+from bevel_tui.views.text_width import Canvas
+from tests.diagnosis.record import comparable
+from tests.ui.dashboard.recorded import cluster_dead, healthy, scaled_to_zero, unasked, unfinished
+from tests.ui.runs import recording
+from tests.views.marks import draw_snapshot, list_marks
+
+DIAGNOSIS = Path(__file__).parents[1] / "diagnosis"
+RECORDINGS = {path.stem.partition("sandbox-")[2]: path for path in DIAGNOSIS.glob("fixtures/*/must-sandbox-*.yaml")}
+NAMESPACE, WORKLOAD = "carrier-bes", "besu-node-member-carrier-1"
+
+
+@pytest.mark.parametrize(
+    ("name", "marks"),
+    [
+        ("besu-body-limit", ["east gateway"]),
+        ("besu-blocked-port", ["carrier/member#1"]),
+        ("besu-lame-delegation", ["east DNS"]),
+        ("besu-removed-peers", ["east>west", "west>east"]),
+        ("besu-wrong-load-balancer", ["west gateway"]),
+        ("certificate-expired", ["carrier/peer#1"]),
+        ("couchdb-disk-full", ["carrier/peer#1"]),
+        ("fabric-cut-outward", ["west>east"]),
+        ("fabric-dead-resolver-after-restart", ["carrier/peer#1"]),
+        ("fabric-hung-chaincode", ["carrier/chaincode#1"]),
+        ("fabric-removed-orderers", ["supplychain/orderer#2", "supplychain/orderer#3"]),
+        ("hung-orderer", ["supplychain/orderer#1"]),
+    ],
+)
+def test_real_faults_are_red_where_they_were_made(name, marks):
+    assert list_marks(draw_snapshot(load(DIAGNOSIS / "real" / f"{name}.json.gz")), ["failed"]) == marks
+
+
+@cache
+def read_healthy():
+    return comparable(replace(healthy(), ledgers=()))
+
+
+def strike_west(fault):
+    """The healthy network, where the recording of a fault replaces the node in west."""
+    text = json.dumps(yaml.load(RECORDINGS[fault.name].read_text(), yaml.CSafeLoader)["snapshot"])
+    text = re.sub(rf'"{fault.name}(?=["/])', f'"{NAMESPACE}', text) if fault.script not in SCRIPTS else text
+    text = re.sub(r'(?<=")node(?=")|\bnode(?=-0\b)', WORKLOAD, text)
+    (struck,) = from_tree(json.loads(text)).clusters
+    east, west = read_healthy().clusters
+    objects = dict(west.objects)
+    for kind, recorded in struck.objects.items():
+        names = {(one["metadata"].get("namespace"), one["metadata"]["name"]) for one in recorded}
+        if kind == "Pod" and fault.script not in SCRIPTS:
+            names.add((NAMESPACE, f"{WORKLOAD}-0"))
+        others = [one for one in objects.get(kind, ()) if (one["metadata"].get("namespace"), one["metadata"]["name"]) not in names]  # fmt: skip
+        objects[kind] = (*others, *recorded)
+    west = replace(west, objects=objects, logs=struck.logs, access=struck.access, unreadable=struck.unreadable)
+    west = replace(west, releases=(*west.releases, *struck.releases), certificates=struck.certificates)
+    return replace(read_healthy(), clusters=(east, west))
+
+
+#: faults of objects that the recording has beside the node, and one of the whole namespace
+OTHER_PLACES = dict.fromkeys(
+    ("volume-lost", "job-suspended", "scaled-down", "ingress-class", "ingress-backend", "certificate-expired", "helm-killed", "helm-failed"), "carrier"
+) | {"namespace-stuck": "west"}  # fmt: skip
+#: these only strike a new pod or volume, or a Service without other backends, which the merged snapshot does not have
+HARMLESS = {"cordoned", "no-storage-class", "service-selector"}
+
+
+@pytest.mark.parametrize(
+    "fault", [one for one in FAULTS if one.name in RECORDINGS.keys() - HARMLESS], ids=lambda one: one.name
+)
+def test_faults_of_the_sandbox_are_marked_where_they_strike(fault):
+    place = "west" if fault.script in SCRIPTS else OTHER_PLACES.get(fault.name, "carrier/member#1")
+    assert list_marks(draw_snapshot(strike_west(fault))) == [place]
+
+
+def test_a_lost_quorum_is_red_at_the_stopped_nodes_only():
+    drawing = draw_snapshot(scaled_to_zero("validator-1", "validator-2"))
+    assert list_marks(drawing) == ["supplychain/validator#1", "supplychain/validator#2"]
+    assert drawing.clusters[1].state == AFFECTED
+
+
+def test_a_wrong_name_is_shown_on_a_small_terminal_and_removes_the_tick_of_its_link():
+    drawing = draw_snapshot(load(DIAGNOSIS / "real" / "besu-lame-delegation.json.gz"))
+    assert drawing.links == {("west", "east"): AFFECTED, ("east", "west"): "ok"}
+    assert "✗ DNS east.example.test" in strip_styles(draw(drawing, Canvas(78, 3)).lines[-1])
+
+
+def test_only_a_tested_gateway_has_a_tick():
+    assert [box.gateway_state for box in draw_snapshot(healthy()).clusters] == ["ok", "ok"]
+    assert [box.gateway_state for box in draw_snapshot(unasked()).clusters] == ["planned", "planned"]
+
+
+def test_an_unfinished_deployment_has_no_fault():
+    assert list_marks(draw_snapshot(unfinished())) == []
+
+
+def test_an_unreachable_cluster_is_red():
+    assert list_marks(draw_snapshot(cluster_dead())) == ["west"]
+
+
+@pytest.mark.parametrize(
+    ("check_id", "category", "mark", "topic"),
+    [("dns-address", "dns", "west DNS", "DNS"), ("protocol", "ledger", "carrier/member#1", "Checks")],
+)
+def test_the_checks_of_a_run_mark_the_first_broken_link(check_id, category, mark, topic):
+    def break_check(event):
+        check = getattr(event, "result", None)
+        if not isinstance(check, CheckResult) or (check.id, check.cluster) != (check_id, "west"):
+            return event
+        return event.model_copy(update={"result": check.model_copy(update={"status": "failed", "category": category})})
+
+    view = RunView.of(map(break_check, recording("besu-haproxy")))
+    assert list_marks(describe_reachability(view, view.checks)) == [mark]
+    assert next(phase.title for phase in describe_run(view).clusters[1].phases if phase.state == "failed") == topic
