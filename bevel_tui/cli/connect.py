@@ -12,6 +12,7 @@ import click
 from bevel_tui import api
 from bevel_tui.api.contracts import find_client_command, has_contracts
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.output.addresses import list_main_addresses
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
@@ -78,9 +79,12 @@ def command(
     names, missing = asyncio.run(
         write_files(network, output, kubeconfig, offline=offline, identity=identity, force=force)
     )
+    if addresses := list_main_addresses(api.endpoints(network)):
+        click.echo(f"Applications connect to network {network.name} at:")
+        click.echo("".join(f"  {line}\n" for line in addresses))
     for reason in missing:
         click.echo(f"left out: {reason}", err=True)
-    click.echo(f"{', '.join(names)} in {output}")
+    click.echo(f"Wrote to {output}: {', '.join(names)}")
     if has_contracts(network) and not (offline or missing):
         click.echo(f"Run the client: cd {quoted(output)} && {find_client_command(network)}")
 

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@options.output("text", "json", "mermaid")
+@options.output("text", "wide", "json", "mermaid", text="wide: with --diff, also list each Helm release and value.")
 @click.option("--diff", is_flag=True, help="Read the clusters and show what would change, and why.")
 @click.option("--exit-code", is_flag=True, help="Like --diff, but exit with code 6 if anything would change.")
 @click.option(
@@ -61,16 +61,16 @@ def command(
             if run_options.charts is None:
                 refuse_new_network(network)
             with pause_garbage_collection():
-                _print_plan(network, output)
+                _print_plan(network, "text" if output == "wide" else output)
     return ExitCode.OK
 
 
 def _print_changes(network: Network, run_options: api.RunOptions, output: str, *, exit_code: bool) -> int:
     if output == "mermaid":
-        raise BevelError(Code.USAGE, "--diff does not support Mermaid output: use -o text or -o json.")
-    preview = print_preview(network, run_options, as_json=output == "json")
+        raise BevelError(Code.USAGE, "--diff does not support Mermaid output: use -o text, wide or json.")
+    preview = print_preview(network, run_options, as_json=output == "json", wide=output == "wide")
     sys.stdout.flush()
-    if output == "text":
+    if output != "json":
         sys.stderr.writelines(f"note: {note}\n" for note in preview.notes)
         _warn_of_exposure(network, run_options.kubeconfig)
     return judge_changes(preview.changes, exit_code=exit_code)

@@ -1,4 +1,4 @@
-"""`bevel-tui status`: a table of clusters and organizations with their states."""
+"""`bevel-tui status`: whether each ledger works, and a table of its organizations."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from bevel_tui.cli.diagnose import exit_code, get_snapshot
 @options.preset
 @options.snapshot
 @click.option("--no-checks", is_flag=True, help="Skip the reachability checks, and do not query the ledger nodes.")
-@options.output("text", "json")
+@options.output("text", "wide", "json", text="wide: also show clusters, Helm releases and each risk.")
 @options.kubeconfig
 @options.color
 def command(
     preset: str | None, file: Path | None, no_checks: bool, output: str, kubeconfig: str | None, color: str
 ) -> int:
-    """Show whether the ledger takes transactions, and the state of its clusters, organizations, pods and releases.
+    """Show whether the ledger takes transactions, and the state of each organization.
 
     Without a preset, the command shows all networks in your contexts. It changes nothing.
     Exit codes: 0 no errors, 7 errors, 3 no cluster could be used.
@@ -43,5 +43,6 @@ def command(
     if output == "json":
         sys.stdout.write(status.to_json(network_overview, diagnosis, snapshot) + "\n")
     else:
-        status.text(results(colour=color), network_overview, diagnosis, snapshot, kubeconfig=kubeconfig)
+        printer = results(colour=color)
+        status.text(printer, network_overview, diagnosis, snapshot, kubeconfig=kubeconfig, wide=output == "wide")
     return exit_code(snapshot, diagnosis)

@@ -171,14 +171,21 @@ def _read_preset(path_or_name: str) -> bytes:
         if folder
         else f"There is no file or shipped preset named {preset_name}."
     )
-    raise BevelError(Code.PRESET_MISSING, message, remedy=_suggest_presets(path.name))
+    raise BevelError(Code.PRESET_MISSING, message, remedy=_suggest_presets(path))
 
 
-def _suggest_presets(file_name: str) -> str:
-    names = shipped.names()
-    close = spelling_suggestions.find_nearest(file_name.removesuffix(".yaml").removesuffix(".yml"), names)
-    choice = f"Shipped presets: {', '.join(names)}." if names else "Specify a preset file."
-    return f"Did you mean {close}? {choice}" if close else choice
+def _suggest_presets(path: Path) -> str:
+    """A file with a similar name in the same folder comes before a shipped preset."""
+    stem = path.name.removesuffix(".yaml").removesuffix(".yml")
+    try:
+        files = {file.stem: file for file in sorted(path.parent.iterdir()) if file.suffix in (".yaml", ".yml")}
+    except (OSError, ValueError):
+        files = {}
+    if close := spelling_suggestions.find_nearest(stem, [name for name, file in files.items() if file != path]):
+        return f"Did you mean {printable(str(files[close]))}?"
+    if close := spelling_suggestions.find_nearest(stem, shipped.names()):
+        return f"Did you mean {close}?"
+    return "Specify a preset file. To list the shipped presets: bevel-tui presets"
 
 
 def _resolve_path(name: str) -> Path:

@@ -56,7 +56,8 @@ def test_help_all_groups_every_command_and_option() -> None:
     assert {path.split()[1] for path in COMMANDS if path.count(" ") == 1} <= listed
 
 
-def test_help_shows_fifteen_commands_in_forty_lines() -> None:
+def test_help_shows_only_the_everyday_commands() -> None:
     lines = shown("bevel-tui")
     listed = {line.split()[0] for line in lines if line.startswith("  ") and line.split()}
-    assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == 15 and len(lines) <= 40
+    assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == 17 and len(lines) <= 42
+    assert {"dns", "connect"} <= listed  # other commands refer to them

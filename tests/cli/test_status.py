@@ -29,9 +29,20 @@ def test_status_shows_every_organization_with_its_numbers(tmp_path: Path) -> Non
     assert done.exit_code == 0, done.output
     assert "Network besu-two-clusters (besu)" in done.output
     rows = {line.split()[0]: line for line in done.output.splitlines() if line.startswith("  ")}
-    assert "block 120, 5 peers" in rows["supplychain"]
+    assert list(rows) == ["ORGANIZATION", "supplychain", "carrier"]
+    assert rows["ORGANIZATION"].split() == ["ORGANIZATION", "CLUSTER", "STATE", "PODS", "BLOCK", "GATEWAY"]
+    assert rows["supplychain"].split()[5] == "120"
     assert "✓ ok" in rows["carrier"]
     assert done.output.splitlines()[0].endswith("Healthy. No problem found.")
+
+
+def test_wide_status_adds_gateways_releases_and_clusters(tmp_path: Path) -> None:
+    path = saved(recorded.healthy(), tmp_path)
+    short = status("--snapshot", path).output
+    wide = status("--snapshot", path, "-o", "wide").output
+    for words in ("(gateway)", "RELEASES", "CONNECTIONS", "Cluster east", "Kubernetes v"):
+        assert (words in short, words in wide) == (False, True), words
+    assert sum(len(line) // 80 + 1 for line in short.splitlines()) <= 12
 
 
 def test_status_counts_problems_and_ends_with_seven(tmp_path: Path) -> None:

@@ -44,12 +44,19 @@ def test_a_file_wins_over_a_shipped_name(tmp_path: Path, monkeypatch: pytest.Mon
     assert load("besu-one-cluster.yaml").name == "besu-one-cluster"
 
 
-def test_missing_file_lists_the_shipped_presets_and_the_nearest() -> None:
+def test_missing_file_suggests_the_nearest_shipped_preset() -> None:
     with pytest.raises(BevelError) as caught:
         load("presets/besu-two-cluster.yml")
     assert caught.value.code == Code.PRESET_MISSING
-    assert caught.value.remedy.count("besu-two-clusters") == 2  # as the suggestion, and in the list
-    assert all(name in caught.value.remedy for name in shipped.names())
+    assert caught.value.remedy == "Did you mean besu-two-clusters?"
+
+
+@pytest.mark.parametrize("typed", ["trad.yaml", "trade.yml", "trade"])
+def test_a_similar_file_in_the_folder_is_suggested(tmp_path: Path, typed: str) -> None:
+    (tmp_path / "trade.yaml").touch()
+    with pytest.raises(BevelError) as caught:
+        load(str(tmp_path / typed))
+    assert caught.value.remedy == f"Did you mean {tmp_path}/trade.yaml?"
 
 
 @pytest.mark.parametrize("name", ["", "nul\0", "x" * 5000, "."])

@@ -20,6 +20,7 @@ from bevel_tui.cli.output import changes, checks, errors, junit, live, summary
 from bevel_tui.cli.output.jsonl import JsonLines
 from bevel_tui.cli.output.lines import LineRenderer
 from bevel_tui.cli.output.live import frame
+from bevel_tui.cli.output.plan_summary import print_plan
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
 from bevel_tui.records.errors import BevelError, Code
@@ -142,6 +143,9 @@ def test_checks_in_all_their_forms() -> None:
 def test_changes_and_errors() -> None:
     change = Change("east/a/b", "upgrade", POISON, "change", (Difference(POISON, POISON, POISON),))
     harmless(changes.text("n", Preview(changes=(change,))))
+    summary_stream = io.StringIO()
+    print_plan(TextStream(summary_stream), "n", Preview(changes=(change,)))
+    harmless(summary_stream.getvalue())
     assert changes.to_json("n", Preview(changes=(change,))).isascii()
     out = io.StringIO()
     errors.show(BevelError(Code.CLUSTER_UNREACHABLE, POISON, details=(POISON,), remedy=POISON), out, colour="never")

@@ -25,7 +25,7 @@ SECTIONS = {
         "cleanup": "Empty the cluster of a restore drill, or a retired one.",
     },
     "Inspect": {
-        "status": "Show the state of clusters, organizations, pods and releases.",
+        "status": "Show whether the ledger and each organization work.",
         "check": "Test that names resolve and that gateways route to the ledger.",
         "ledger": "Watch blocks, transactions and each node's block height.",
         "dns": "Show the DNS records to create, in your provider's format.",
@@ -67,9 +67,11 @@ EVERYDAY = frozenset(
         "destroy",
         "status",
         "check",
+        "dns",
         "diagnose",
         "dashboard",
         "contract",
+        "connect",
     }
 )
 

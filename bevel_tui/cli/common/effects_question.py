@@ -44,13 +44,19 @@ async def confirm_effects(
     return options
 
 
-def print_preview(network: Network, options: RunOptions, *, as_json: bool) -> Preview:
-    """Print what a deployment would do, and return it. Raises BevelError."""
+def print_preview(network: Network, options: RunOptions, *, as_json: bool, wide: bool = True) -> Preview:
+    """Print what a deployment would do, and return it. `wide` lists each step. Raises BevelError."""
     from bevel_tui.cli.output import changes
+    from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.plan_summary import print_plan
 
     preview = asyncio.run(api.preview(network, options))
-    render_changes = changes.to_json if as_json else changes.text
-    sys.stdout.write(render_changes(network.name, preview).removesuffix("\n") + "\n")
+    if as_json:
+        sys.stdout.write(changes.to_json(network.name, preview) + "\n")
+    elif wide:
+        sys.stdout.write(changes.text(network.name, preview))
+    else:
+        print_plan(results(colour="auto"), network.name, preview)
     return preview
 
 

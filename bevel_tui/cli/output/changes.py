@@ -1,4 +1,4 @@
-"""The output of `bevel-tui plan --diff`: text or JSON."""
+"""The complete output of `bevel-tui plan --diff`, for `-o wide` and as JSON. `plan_summary` has the default one."""
 
 from __future__ import annotations
 
@@ -45,14 +45,19 @@ def text(network: str, preview: Preview) -> str:
         lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
     else:
         lines += [f"Warning: {effect}" for effect in preview.effects]
+    return "\n".join(clean(line) for line in (*lines, *list_remarks(network, preview))) + "\n"
+
+
+def list_remarks(network: str, preview: Preview) -> Iterator[str]:
+    """The lines about what a deployment would leave as it is: manual changes and available corrections."""
     if preview.manual_changes:
-        lines += [*preview.manual_changes, f"To undo a change, act on its object in: bevel-tui dashboard {network}"]
+        yield from preview.manual_changes
+        yield f"To undo a change, act on its object in: bevel-tui dashboard {network}"
     if preview.corrections:
-        lines.append("Available corrections (add --corrections to apply them; nodes restart one at a time):")
+        yield "Available corrections (add --corrections to apply them; nodes restart one at a time):"
     for each in preview.corrections:
         kind = " (security)" if each.is_security else ""
-        lines.append(f"  {each.name}{kind}, for {plural(len(each.steps), 'release')}: {each.reason}")
-    return "\n".join(clean(line) for line in lines) + "\n"
+        yield f"  {each.name}{kind}, for {plural(len(each.steps), 'release')}: {each.reason}"
 
 
 def _change_lines(changes: Sequence[Change]) -> Iterator[str]:

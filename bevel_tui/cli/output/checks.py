@@ -20,7 +20,7 @@ from bevel_tui.views import host_table
 from bevel_tui.views.checks import about, cells, format_phases, ordered
 from bevel_tui.views.host_rows import HostRow, fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.problems import draw_problem, from_check
-from bevel_tui.views.state_labels import Line, Span, plural, word
+from bevel_tui.views.state_labels import Line, Span, plural, strip_styles, word
 from bevel_tui.views.text_width import Canvas, wrap
 
 JSON_VERSION = 1
@@ -116,15 +116,25 @@ def _draw_origins(shown: str, rows_by_origin: host_table.RowsByOrigin, canvas: C
 
 def _fit_table(rows: list[HostRow], canvas: Canvas, most: int) -> list[Line]:
     """At most `most` lines: all names, or else equal ones folded, or else the first clusters."""
-    table = host_table.draw_table(rows, canvas)
+    table = _draw_uncut(rows, canvas)
     if len(table) > most:
-        table = host_table.draw_table(fold_rows(rows), canvas)
+        table = _draw_uncut(fold_rows(rows), canvas)
     lines = [entry.line for entry in table]
     if len(lines) <= most:
         return lines
     last = max(number for number, entry in enumerate(table[: most - 1]) if entry.row is not None)
     hidden = dict.fromkeys(entry.row.cluster for entry in table[last + 1 :] if entry.row is not None)
     return [*lines[: last + 1], ((f"   and more names in {plural(len(hidden), 'cluster')}", "dim"),)]
+
+
+def _draw_uncut(rows: Sequence[HostRow], canvas: Canvas) -> list[host_table.TableLine]:
+    """The table, with the state in place of each answer that would be cut off. Problems follow it in full."""
+    fitting = [
+        row if row.answer in strip_styles(line) else replace(row, answer=word(row.state))
+        for line, row in host_table.draw_table(rows, canvas)
+        if row is not None
+    ]
+    return host_table.draw_table(fitting, canvas)
 
 
 def _print_all(printer: TextStream, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:

@@ -1,7 +1,7 @@
 """The end of a successful deployment or removal: verdict, what changed, proof, addresses and the next command.
 
 It fits a terminal of 80x24, so that the verdict stays visible. Lists that would not fit are cut, the least important one
-first. `-o plain` and the report have everything.
+first. Losses and the first addresses always stay. `-o plain` and the report have everything.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from bevel_tui.cli.output.addresses import list_main_addresses, name_target
 from bevel_tui.cli.output.checks import counts_in_words
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
@@ -25,6 +26,9 @@ from bevel_tui.views.state_labels import clean, glyph, plural
 #: rows for the lists, on a terminal that also shows the verdict and the shell's next prompt
 _ROWS = 18
 _WIDTH, _LABEL = 80, 10
+#: only a network with more organizations than this may have addresses left out
+_ADDRESSES = 8
+_LOSSES = ("nodes-remove", "data-deleted")
 _ACTIONS = {
     "install": "installed",
     "upgrade": "upgraded",
@@ -36,10 +40,11 @@ _ACTIONS = {
 
 @dataclass(slots=True)
 class _Section:
-    """`entries` are shown beside the `label`. `cut` of them were left out."""
+    """`entries` are shown beside the `label`. `cut` of them were left out, but never one of the first `kept`."""
 
     label: str
     entries: list[str]
+    kept: int = 1
     cut: int = 0
 
     def list_lines(self) -> list[str]:
@@ -61,8 +66,10 @@ def write(
     printer: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
 ) -> None:
     """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
-    addresses = _Section("Addresses", _list_addresses(view))
-    changes, warnings = _Section("Changed", _list_changes(view)), _Section("Warnings", _list_warnings(view))
+    addresses = _Section("Addresses", _list_addresses(view), kept=_ADDRESSES)
+    losses = sum(notice.is_effect and notice.code in _LOSSES for notice in view.notices)
+    changes = _Section("Changed", _list_changes(view), kept=1 + losses)
+    warnings = _Section("Warnings", _list_warnings(view))
     sections = [
         _Section("Sandbox", _describe_simulation(view)),
         changes,
@@ -103,9 +110,10 @@ def _print_sections(printer: TextStream, sections: Sequence[_Section]) -> None:
 
 
 def _shorten(sections: Sequence[_Section], *dispensable: _Section) -> None:
-    for fewest in (3, 1, 0):
+    for fewest in (3, 0):
         for section in dispensable:
-            while len(section.entries) > fewest and sum(each.count_rows() for each in sections) > _ROWS:
+            least = max(fewest, section.kept)
+            while len(section.entries) > least and sum(each.count_rows() for each in sections) > _ROWS:
                 section.entries.pop()
                 section.cut += 1
 
@@ -128,7 +136,9 @@ def _describe_simulation(view: RunView) -> list[str]:
 
 
 def _list_effects(view: RunView) -> list[str]:
-    return [notice.text for notice in view.notices if notice.is_effect]
+    """Losses come first."""
+    effects = (notice for notice in view.notices if notice.is_effect)
+    return [notice.text for notice in sorted(effects, key=lambda notice: notice.code not in _LOSSES)]
 
 
 def _count_releases(view: RunView) -> str:
@@ -147,7 +157,9 @@ def _list_warnings(view: RunView) -> list[str]:
     """One entry for each kind of warning. A code leads to its remedy with `bevel-tui help CODE`."""
     notices = [n.text for n in view.notices if n.level == "warning" and not n.is_effect and n.step is None]
     checks = {
-        check.code or check.id: f"{check.target}: {check.summary} [{check.code or check.id}]"
+        check.code or check.id: (
+            f"{name_target(check.target, view.endpoints)}: {check.summary} [{check.code or check.id}]"
+        )
         for check in reversed(view.checks)
         if check.status == "warning"
     }
@@ -155,9 +167,7 @@ def _list_warnings(view: RunView) -> list[str]:
 
 
 def _list_addresses(view: RunView) -> list[str]:
-    endpoints = [endpoint for endpoint in view.endpoints if endpoint.is_main]
-    width = max((len(endpoint.organization) for endpoint in endpoints), default=0)
-    lines = [f"{e.organization:<{width}}  {e.url}{'' if e.exposed else ' (inside the cluster)'}" for e in endpoints]
+    lines = list_main_addresses(view.endpoints)
     if lines and any(step.kind == "cluster" for step in view.steps.values()):
         lines.insert(0, "these names resolve only inside the clusters; `contract` uses local ports")
     return lines

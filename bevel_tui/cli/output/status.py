@@ -8,6 +8,7 @@ from collections.abc import Collection
 
 from bevel_tui.cli.output.diagnosis import print_causes
 from bevel_tui.cli.output.ledger_line import describe_ledgers, print_ledger_line
+from bevel_tui.cli.output.status_table import print_clusters, print_organizations
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
@@ -23,7 +24,7 @@ from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause
 from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, judge_networks
 from bevel_tui.views.one_network import select_network
-from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
+from bevel_tui.views.overview import Overview
 from bevel_tui.views.state_labels import few, plural
 
 JSON_VERSION = 1
@@ -33,18 +34,30 @@ _PURGE = NextAction("Purge", "destroy", "To delete its data")
 
 
 def text(
-    printer: TextStream, overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot, *, kubeconfig: str | None = None
+    printer: TextStream,
+    overview: Overview,
+    diagnosis: Diagnosis,
+    snapshot: Snapshot,
+    *,
+    kubeconfig: str | None = None,
+    wide: bool = False,
 ) -> None:
-    """The state of each network, then a block for each cluster with a row for each organization, then the commands to run."""
+    """The state and the table of each network, then the clusters that need attention, then the commands to run."""
     states = judge_networks(snapshot, diagnosis)
-    for network in snapshot.networks:
-        _print_network(printer, *select_network(snapshot, diagnosis, network.name), states[network.name])
+    for number, network in enumerate(snapshot.networks):
+        if number:
+            printer.line("")
+        _print_network(printer, *select_network(snapshot, diagnosis, network.name), states[network.name], wide=wide)
+        if states[network.name].has_nodes:
+            print_organizations(printer, overview, network.name, wide=wide)
     if not overview.networks:
         printer.line("No network was found. To deploy one: bevel-tui deploy --preset FILE")
         _print_causes(printer, diagnosis)
     if not states or any(state.has_nodes for state in states.values()):
-        _print_clusters(printer, overview)
+        print_clusters(printer, overview, wide=wide)
     printer.line("")
+    if states and overview.simulated and not wide:
+        printer.line(("These clusters are simulated.", "dim"))
     _print_unchecked(printer, snapshot)
     _print_updates(printer, snapshot)
     for name, state in states.items():
@@ -61,7 +74,9 @@ def _print_updates(printer: TextStream, snapshot: Snapshot) -> None:
         printer.line(f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network} --corrections")
 
 
-def _print_network(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState) -> None:
+def _print_network(
+    printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState, *, wide: bool
+) -> None:
     """`snapshot` and `diagnosis` have only this network."""
     network = snapshot.networks[0]
     is_well = state.name == "running" and not diagnosis.roots
@@ -72,7 +87,10 @@ def _print_network(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis
     _print_causes(printer, diagnosis)
     _print_changes(printer, snapshot, diagnosis)
     if losses := list_node_losses(snapshot, network):
-        printer.line(("Risk", "bold"), "    ", describe_losses(losses), hang=8)
+        count = f"{len(losses)} Kubernetes nodes are single points of failure; -o wide names them"
+        if len(losses) == 1:
+            count = "a Kubernetes node is a single point of failure; -o wide names it"
+        printer.line(("Risk", "bold"), "    ", describe_losses(losses) if wide else count, hang=8)
 
 
 def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState, remark: str = "") -> None:
@@ -96,20 +114,6 @@ def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
 def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
     if changes := describe_harmless_changes(snapshot, diagnosis):
         printer.line(("Changed", "bold"), " ", changes, hang=8)
-
-
-def _print_clusters(printer: TextStream, overview: Overview) -> None:
-    rows = [row for cluster in overview.clusters for row in cluster.organizations]
-    names_network = len(overview.networks) > 1
-    width = max((len(_name_row(row, with_network=names_network)) for row in rows), default=0)
-    for cluster in overview.clusters:
-        state = printer.label(cluster.state)
-        printer.begin_section((cluster.cluster, "bold"), "  ", state, f"  {_cluster_facts(cluster)}")
-        for row in cluster.organizations:
-            cells = f"{_share_text(row.pods, 'pods')}  {_share_text(row.releases, 'releases')}"
-            line = f"  {cells}  {row.ledger_text}".rstrip()
-            name = _name_row(row, with_network=names_network)
-            printer.line(f"  {name:<{width}}  ", printer.label(row.state, 9), line)
 
 
 def _print_next_steps(printer: TextStream, network: str, state: NetworkState, kubeconfig: str | None) -> None:
@@ -228,24 +232,3 @@ def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:
         if missing:
             by_network[network.name] = {name: not is_ordinary for is_ordinary, name in sorted(missing)}
     return by_network
-
-
-def _name_row(row: OrganizationRow, *, with_network: bool) -> str:
-    name = row.place.organization or "gateway"
-    return f"{row.place.network}/{name}" if with_network else name
-
-
-def _share_text(pair: tuple[int, int], what: str) -> str:
-    return f"{f'{pair[0]}/{pair[1]}':>5} {what}" if pair[1] else f"{'-':>5} {what}"
-
-
-def _cluster_facts(cluster: ClusterRow) -> str:
-    facts = [
-        f"context {cluster.context}",
-        "simulated" if cluster.simulated else "",
-        f"{cluster.nodes[0]} of {plural(cluster.nodes[1], 'node')} ready" if cluster.nodes[1] else "",
-        f"Kubernetes {cluster.version}" if cluster.version else "",
-        f"gateway {', '.join(cluster.addresses)}" if cluster.addresses else "",
-        cluster.note,
-    ]
-    return ", ".join(filter(None, facts))

@@ -51,10 +51,13 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.masking import harmless_values
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
+from bevel_tui.records.text.differing_parts import cut_to_difference
 from bevel_tui.records.trees import map_leaves
 
 #: maximum number of values that are shown; others are only counted
 LIMIT = 20
+#: characters of a value that a `Difference` keeps, and that it shows
+_KEPT, _SHOWN = 200, 60
 _EMPTY: tuple[object, ...] = (None, {}, [], ())
 
 
@@ -67,7 +70,8 @@ class Difference:
     wanted: str | None
 
     def __str__(self) -> str:
-        observed, wanted = ("(absent)" if value is None else value for value in (self.observed, self.wanted))
+        parts = cut_to_difference(self.observed, self.wanted, _SHOWN)
+        observed, wanted = ("(absent)" if part is None else part for part in parts)
         return f"{self.path}: {observed} -> {wanted}"
 
 
@@ -127,7 +131,7 @@ def value_differences(
             yield from value_differences(observed_child, wanted_child, secrets, child_path)
     elif observed != wanted and not (observed in _EMPTY and wanted in _EMPTY):
         key = path.rpartition(".")[2]
-        yield Difference(path, _masked_text(observed, key), _masked_text(wanted, key))
+        yield Difference(path, *cut_to_difference(_masked_text(observed, key), _masked_text(wanted, key), _KEPT))
 
 
 def _pair_children(observed: object, wanted: object, path: str) -> list[tuple[str, object, object]]:
@@ -161,8 +165,7 @@ def _masked_text(value: object, key: str) -> str | None:
         return None
     if is_secret_key(key.partition("[")[0]):
         return MASK
-    text = json.dumps(masked(value, key), sort_keys=True, ensure_ascii=False, default=str)
-    return text if len(text) <= 200 else f"{text[:200]}..."
+    return json.dumps(masked(value, key), sort_keys=True, ensure_ascii=False, default=str)
 
 
 Group = Literal["add", "change", "remove", "refuse"]

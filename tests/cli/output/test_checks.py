@@ -60,6 +60,16 @@ def test_the_answer_comes_first_and_the_command_follows():
     assert lines[-1] == "Checks: 3 ok, 2 failed, 2 skipped; -o wide lists each check"
 
 
+def test_a_long_answer_is_not_cut_off_in_the_table():
+    summary = "peer0.west.test resolves to 192.0.2.1, which is nothing that the preset knows"
+    stream = io.StringIO()
+    checks.text(
+        TextStream(stream), [result("dns-address", "west", "peer0.west.test", "failed", summary, category="dns")]
+    )
+    assert "…" not in stream.getvalue()
+    assert summary in stream.getvalue()
+
+
 def test_wide_output_adds_categories_phases_and_evidence():
     text = shown(wide=True)
     assert "connection tcp-connect" in text

@@ -7,6 +7,7 @@ import io
 import pytest
 
 from bevel_tui.cli.output import short_summary
+from bevel_tui.cli.output.addresses import name_target
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, Notice
 from bevel_tui.views.next_steps import NextStep
@@ -21,7 +22,7 @@ def build_view(events):
     return view
 
 
-def summarize(organizations, effects):
+def summarize(organizations, effects, *more):
     *events, finished = Story().done
     endpoints = tuple(
         EndpointSummary(
@@ -36,7 +37,7 @@ def summarize(organizations, effects):
     )
     notices = [Notice(time=1.0, text=f"effect {n} " + "word " * 20, is_effect=True) for n in range(effects)]
     finished = finished.model_copy(update={"endpoints": endpoints})
-    view, stream = build_view([*events, *notices, finished]), io.StringIO()
+    view, stream = build_view([*events, *notices, *more, finished]), io.StringIO()
     assert short_summary.is_short(view)
     short_summary.write(TextStream(stream), view, finished, [NextStep("Watch it", "bevel-tui dashboard")])
     return stream.getvalue()
@@ -53,6 +54,21 @@ def test_large_networks_fit_and_keep_the_next_command(organizations, effects):
     lines = summarize(organizations, effects).splitlines()
     assert sum(-(-len(line) // 80) for line in lines) <= 22
     assert lines[-1].endswith("bevel-tui dashboard")
+
+
+def test_warnings_push_out_neither_addresses_nor_losses():
+    warnings = [Notice(time=1.0, level="warning", text=f"warning {n} " + "word " * 50) for n in range(9)]
+    loss = Notice(time=1.0, text="validator-5 is removed with its data", code="nodes-remove", is_effect=True)
+    text = summarize(3, 9, *warnings, loss)
+    assert [words for words in ("main.org0", "main.org1", "main.org2", loss.text) if words not in text] == []
+
+
+def test_a_warning_names_the_node_behind_a_url():
+    endpoint = EndpointSummary(
+        id="west/bank-bes/member-1/rpc", cluster="west", organization="bank", url="https://a.test"
+    )
+    assert name_target("a.test:443", [endpoint]) == "member-1 of bank"
+    assert name_target("https://b.test", [endpoint]) == "https://b.test"
 
 
 def test_a_failed_run_gets_the_long_summary():

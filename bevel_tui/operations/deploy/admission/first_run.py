@@ -208,7 +208,8 @@ def _check_small_volumes(network: Network, cluster: Cluster, workloads: Sequence
         return
     if sizes := [get_size(claim) for workload in workloads for claim in list_claims(workload)]:
         cause = (
-            f"with the small size, the largest volume has {max(sizes, key=quantity)}, which is only enough for a trial"
+            f"the largest volume has {max(sizes, key=quantity)}, which is only enough for a trial: cluster {cluster.name} "
+            "has the small size, which is the default if a cluster's only node lacks room"
         )
         yield make_problem(
             "PVC-FULL", cause, "For more, set `pods.volume` and `pods.database_volume` in the preset.", is_certain=False

@@ -1,0 +1,96 @@
+"""The default output of `bevel-tui plan --diff`: the answer, then one line and one sign for each change.
+
+It speaks of nodes, data and access, and leaves Helm releases to `-o wide`. Losses and refusals are never left out.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from bevel_tui.cli.output.changes import list_remarks, text
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.views.effects import list_signed_effects
+from bevel_tui.views.state_labels import few, plural
+
+if TYPE_CHECKING:
+    from bevel_tui.operations.deploy.plan_diff import Change, Preview
+
+#: a sign and a sentence
+_Row = tuple[str, str]
+#: the signs, the gravest first, with their styles and their ASCII forms
+_SIGNS = {"✗": ("bold red", "x"), "-": ("bold red", "-"), "!": ("yellow", "!"), "•": ("", "*")}
+#: the most lines for values or steps that explain the effects
+_DETAILS = 5
+
+
+def print_plan(printer: TextStream, network: str, preview: Preview) -> None:
+    """Print what a deployment would do. The caller reports whether it would be refused."""
+    if not preview.changes:
+        for line in text(network, preview).splitlines():
+            printer.line(line)
+        return
+    rows = [*_list_refusals(preview), *list_signed_effects(preview), *_list_steps(preview)]
+    rows = sorted(dict.fromkeys(rows), key=lambda row: list(_SIGNS).index(row[0]))
+    printer.line("Network ", (network, "bold"), f" {_summarize(preview)}")
+    printer.line("")
+    for sign, sentence in rows:
+        style, plain_sign = _SIGNS[sign]
+        printer.line("  ", (sign if printer.unicode else plain_sign, style), f" {sentence}", hang=4)
+    for line in _list_values(preview):
+        printer.line(f"      {line}", hang=8)
+    printer.line("")
+    for line in list_remarks(network, preview):
+        printer.line(line)
+    steps = plural(sum(not change.is_effect for change in preview.changes), "step")
+    printer.line((f"Use -o wide for the {steps} and the values that change.", "dim"))
+
+
+def _summarize(preview: Preview) -> str:
+    if any(change.group == "refuse" and not change.needs for change in preview.changes):
+        return "cannot be deployed with this preset."
+    if any(change.needs for change in preview.changes):
+        return "would change, but only with your consent."
+    return "would change."
+
+
+def _list_refusals(preview: Preview) -> list[_Row]:
+    """Those that no effect describes. Steps that are refused for the same reason share a line."""
+    refused = [change for change in preview.changes if change.group == "refuse" and not change.is_effect]
+    return _group_by_cause("✗", refused)
+
+
+def _list_steps(preview: Preview) -> list[_Row]:
+    """The steps that the effects do not explain."""
+    steps = [change for change in preview.changes if change.group != "refuse" and not change.is_effect]
+    has_announced_loss = any(effect.is_loss for effect in preview.effects)
+    # a cluster that the network forgets has no objects from which an effect could follow
+    losses = [
+        change
+        for change in steps
+        if change.group == "remove" and ("/" not in change.step or (change.needs and not has_announced_loss))
+    ]
+    has_node_effects = any(effect.code.startswith("nodes-") for effect in preview.effects)
+    others = [
+        change for change in steps if change not in losses and (change.action == "repair" or not has_node_effects)
+    ]
+    return [*_group_by_cause("-", losses), *_group_by_cause("•", others)[:_DETAILS]]
+
+
+def _group_by_cause(sign: str, changes: Sequence[Change]) -> list[_Row]:
+    groups: dict[tuple[str, str], list[str]] = {}
+    for change in changes:
+        verb = "" if change.action == "refuse" else f"{change.action} "
+        groups.setdefault((verb, change.cause), []).append(change.step)
+    name_steps = few if sign == "•" else ", ".join
+    return [(sign, f"{verb}{name_steps(steps)}: {cause}") for (verb, cause), steps in groups.items()]
+
+
+def _list_values(preview: Preview) -> list[str]:
+    """Each changed value once. If nodes come or go, the values only follow from that, such as the gateway's ports."""
+    if any(effect.code in ("nodes-add", "nodes-remove", "nodes-resume") for effect in preview.effects):
+        return []
+    steps = (change for change in preview.changes if not change.is_effect)
+    values = list(dict.fromkeys(str(difference) for change in steps for difference in change.differences))
+    hidden = len(values) - _DETAILS
+    return [*values[:_DETAILS], f"and {plural(hidden, 'more value')}"] if hidden > 0 else values

@@ -1,0 +1,73 @@
+"""The table of `bevel-tui status`: one row for each organization of a network.
+
+Gateways and clusters get a line only if something is wrong with them. `-o wide` shows all, and adds Helm's releases.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
+from bevel_tui.views.state_labels import Span, plural
+
+
+def print_organizations(printer: TextStream, overview: Overview, network: str, *, wide: bool) -> None:
+    """Print the table of one network. A column without any value is left out."""
+    rows = [
+        _list_cells(printer, cluster, row, wide=wide)
+        for cluster in overview.clusters
+        for row in cluster.organizations
+        if row.place.network == network and (wide or row.place.organization or row.state != "ok")
+    ]
+    if not rows:
+        return
+    titles = [title for title in rows[0] if any(row[title][0] for row in rows)]
+    widths = {title: max(len(title), *(len(row[title][0]) for row in rows)) for title in titles[:-1]}
+    printer.line("")
+    for row in ({title: (title, "dim") for title in titles}, *rows):
+        cells = [(f"  {row[title][0] or '-':<{widths.get(title, 0)}}", row[title][1]) for title in titles]
+        printer.line(*cells)
+
+
+def _list_cells(printer: TextStream, cluster: ClusterRow, row: OrganizationRow, *, wide: bool) -> dict[str, Span]:
+    return {
+        "ORGANIZATION": (row.place.organization or "(gateway)", ""),
+        "CLUSTER": (cluster.cluster, ""),
+        "STATE": printer.label(row.state),
+        "PODS": (_format_share(row.pods), ""),
+        "RELEASES": (_format_share(row.releases) if wide else "", ""),
+        "BLOCK": ("" if row.height is None else f"{row.height:,}", ""),
+        # the fewest other nodes that one of its nodes is connected to; "peers" would mean Fabric's peers to many
+        "CONNECTIONS": (str(row.peers) if wide and row.peers is not None else "", ""),
+        "GATEWAY": (", ".join(cluster.addresses), ""),
+    }
+
+
+def _format_share(pair: tuple[int, int]) -> str:
+    return f"{pair[0]}/{pair[1]}" if pair[1] else ""
+
+
+def print_clusters(printer: TextStream, overview: Overview, *, wide: bool) -> None:
+    """Print a line for each cluster that the tables do not say enough about."""
+    clusters = [cluster for cluster in overview.clusters if wide or _needs_line(cluster)]
+    if clusters:
+        printer.line("")
+    for cluster in clusters:
+        state = printer.label(cluster.state)
+        printer.line("Cluster ", (cluster.cluster, "bold"), "  ", state, f"  {_describe_cluster(cluster)}")
+
+
+def _needs_line(cluster: ClusterRow) -> bool:
+    states = {row.state for row in cluster.organizations}
+    has_own_problem = cluster.state != "ok" and cluster.state not in states
+    return bool(cluster.note) or not states or has_own_problem or cluster.nodes[0] < cluster.nodes[1]
+
+
+def _describe_cluster(cluster: ClusterRow) -> str:
+    facts = [
+        f"context {cluster.context}",
+        "simulated" if cluster.simulated else "",
+        f"{cluster.nodes[0]} of {plural(cluster.nodes[1], 'node')} ready" if cluster.nodes[1] else "",
+        f"Kubernetes {cluster.version}" if cluster.version else "",
+        cluster.note,
+    ]
+    return ", ".join(filter(None, facts))
