@@ -43,6 +43,10 @@ def command(
     if output == "json":
         sys.stdout.write(status.to_json(network_overview, diagnosis, snapshot) + "\n")
     else:
+        if diagnosis.findings:
+            from bevel_tui.views.local_findings import add_node_names  # a healthy network needs none of its imports
+
+            diagnosis = add_node_names(diagnosis, snapshot)
         printer = results(colour=color)
         status.text(printer, network_overview, diagnosis, snapshot, kubeconfig=kubeconfig, wide=output == "wide")
     return exit_code(snapshot, diagnosis)

@@ -182,7 +182,7 @@ def _suggest_presets(path: Path) -> str:
     except (OSError, ValueError):
         files = {}
     if close := spelling_suggestions.find_nearest(stem, [name for name, file in files.items() if file != path]):
-        return f"Did you mean {printable(str(files[close]))}?"
+        return f"Did you mean {printable(str(files[close]), 200)}?"
     if close := spelling_suggestions.find_nearest(stem, shipped.names()):
         return f"Did you mean {close}?"
     return "Specify a preset file. To list the shipped presets: bevel-tui presets"

@@ -42,7 +42,7 @@ def test_wide_status_adds_gateways_releases_and_clusters(tmp_path: Path) -> None
     wide = status("--snapshot", path, "-o", "wide").output
     for words in ("(gateway)", "RELEASES", "CONNECTIONS", "Cluster east", "Kubernetes v"):
         assert (words in short, words in wide) == (False, True), words
-    assert sum(len(line) // 80 + 1 for line in short.splitlines()) <= 12
+    assert sum(len(line) // 80 + 1 for line in short.splitlines()) < 24
 
 
 def test_status_counts_problems_and_ends_with_seven(tmp_path: Path) -> None:

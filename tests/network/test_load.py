@@ -46,7 +46,7 @@ def test_a_file_wins_over_a_shipped_name(tmp_path: Path, monkeypatch: pytest.Mon
 
 def test_missing_file_suggests_the_nearest_shipped_preset() -> None:
     with pytest.raises(BevelError) as caught:
-        load("presets/besu-two-cluster.yml")
+        load("besu-two-cluster.yml")
     assert caught.value.code == Code.PRESET_MISSING
     assert caught.value.remedy == "Did you mean besu-two-clusters?"
 
