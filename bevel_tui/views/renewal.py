@@ -19,7 +19,7 @@ _SENTENCES = {
     "due": ("due", "", "its certificates expire on {day}"),
     "left": ("not renewed", "yellow", "its certificate expires on {day}"),
     "enrolled": ("enrolled", "", "its Secrets contain new certificates; the node is restarting"),
-    "published": ("published", "", "the channels now contain its new certificate"),
+    "published": ("published", "", "the CA is restarting, and the channels now contain its new certificate"),
     "restarted": ("restarted", "", "it reads certificates only at startup"),
     "renewed": ("renewed", "green", "its certificates expire on {day}"),
     "restored": ("restored", "bold red", "its old certificates were restored"),
