@@ -39,6 +39,8 @@ class Setting:
     def is_common(self) -> bool:
         """Whether operators often change it: a main question or a setting of the ledger, but no name or location."""
         path = self.field.path
+        if not self.text:
+            return self.is_table
         if path[-1] in ("name", "cluster", "domain") or (path[0] == SWITCH and path[1] in ("keys", "names")):
             return False
         return not self.field.advanced or (path[:-1] == ("platform",) and self.field.kind != "secret")

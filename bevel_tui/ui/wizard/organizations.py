@@ -33,6 +33,8 @@ _HELP = (
 )
 #: the most cells of a value in the table
 _WIDEST = 32
+#: main fields for which a table of 80 cells has no room
+_FORM_ONLY = ("source", "registry")
 
 
 class OrganizationsScreen(StepScreen):
@@ -110,7 +112,8 @@ class OrganizationsScreen(StepScreen):
         self.refresh_bindings()
 
     def _list_columns(self, root: YamlPath) -> list[Field]:
-        return [field for field in questions.entry(self.draft, root).fields[1:] if not field.advanced]
+        fields = questions.entry(self.draft, root).fields[1:]
+        return [field for field in fields if not field.advanced and field.path[-1] not in _FORM_ONLY]
 
     def _cells_of(self, root: YamlPath) -> tuple[Text, ...]:
         problems = self.draft.judge().at(root)
