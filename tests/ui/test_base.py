@@ -19,7 +19,7 @@ from textual.binding import Binding
 from textual.dom import DOMNode
 from textual.widgets import Button, Input
 
-from bevel_tui.key_bindings import DEFAULTS, collide
+from bevel_tui.key_bindings import DEFAULTS, NO_KEY, collide
 from bevel_tui.records.events import RunFinished, RunStarted
 from bevel_tui.ui import signals as hangup
 from bevel_tui.ui.app import BevelApp
@@ -169,7 +169,7 @@ def test_keymap_accepts_the_names_of_all_bindings():
                     found.setdefault(binding.id, set()).update(binding.key.split(","))
     assert found == {name: set(keys.split(",")) for name, keys in DEFAULTS.items()}
     for one, other in itertools.combinations(sorted(found), 2):
-        assert not (found[one] & found[other] and collide(one, other)), (one, other)
+        assert not (found[one] & found[other] - {NO_KEY} and collide(one, other)), (one, other)
 
 
 async def test_an_unknown_theme_is_said_and_harmless():

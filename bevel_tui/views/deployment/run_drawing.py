@@ -153,7 +153,7 @@ def _describe_gateway(cluster: ClusterProgress, steps: Sequence[StepView], state
 def _describe_dns(cluster: ClusterProgress, state: str) -> Phase:
     awaited = [domain.waiting for domain in cluster.domains.values() if domain.waiting and domain.ready is None]
     if state == "running" and awaited:
-        return Phase(DNS, "warning", "needs records corrected" if list_wrong_records(awaited) else "needs records")
+        return Phase(DNS, "warning", "needs records fixed" if list_wrong_records(awaited) else "needs records")
     return Phase(DNS, state, ", ".join(f"*.{domain}" for domain in cluster.domains))
 
 
