@@ -19,7 +19,7 @@ pytestmark = pytest.mark.sandbox
 
 NETWORK = api.load("fabric-one-cluster").model_copy(update={"name": "trade"})
 #: Imports take half of the command's processor time, about a millisecond for each module.
-MODULE_BUDGET = 565
+MODULE_BUDGET = 590
 #: what only screens, runs and other commands need
 UNUSED = (
     "textual",

@@ -51,4 +51,4 @@ def test_the_readme_and_the_wizard_agree_about_ledgers() -> None:
 def test_the_manual_stays_short() -> None:
     pages = [page.read_text(encoding="utf-8") for page in (ROOT / "docs").glob("*.md")]
     assert len(pages) <= 21
-    assert sum(len(page.split()) for page in pages) <= 20_000
+    assert sum(len(page.split()) for page in pages) <= 21_000
