@@ -14,7 +14,9 @@ CLOCK = r"\d\d:\d\d:\d\d"
 
 
 @pytest.mark.parametrize(
-    "line", [format_besu_line("main", "Runner", "It runs"), format_fabric_line(26, "nodeCmd", "serve", "It runs")]
+    "line",
+    [format_besu_line("main", "Runner", "It runs"), format_fabric_line(26, "nodeCmd", "serve", "It runs")],
+    ids=["besu", "fabric"],
 )
 def test_the_width_goes_to_the_message(line):
     entry = LogEntry.parse(STAMP + line)
