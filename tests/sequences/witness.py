@@ -225,7 +225,9 @@ class Witness:
             is_saved = any(file.match(pattern) and file.exists() for file in files)
             if not is_saved and f"{place.name} belongs to no node" not in output:
                 yield "exit 0 means that every volume was saved", f"{place.namespace}/{place.name} is not in the backup"
-        if "An earlier backup left" not in output and (changed := self._list_changed_contents()):
+        # Kubernetes adds this ConfigMap to the namespace that a backup may create for its Lease
+        changed = [name for name in self._list_changed_contents() if not name.endswith("/bevel-tui/kube-root-ca.crt")]
+        if changed and "An earlier backup left" not in output:
             yield "a backup leaves the nodes as they were", f"{', '.join(changed[:4])} changed"
 
 
