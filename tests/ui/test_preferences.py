@@ -69,5 +69,5 @@ async def test_without_colour_a_failure_is_the_brightest_text(monkeypatch):
 async def test_help_groups_the_keys_by_panel():
     async with dashboard(Played(image_gone())) as (pilot, _):
         groups = group_keys(pilot.app.screen)
-    assert [row.keys for row in groups["Tabs"]] == ["1", "2", "3 6", "4", "5"]
+    assert [row.keys for row in groups["Tabs"]] == ["1", "2", "3", "4", "5"]
     assert (next(iter(groups)), list(groups)[-1]) == ("Selected row", "Everywhere")

@@ -85,10 +85,15 @@ async def dashboard(clusters: Clusters, size: tuple[int, int] = (120, 40)) -> As
         yield pilot
 
 
+def _has_rows(screen) -> bool:
+    """A screen becomes current before it has its widgets."""
+    return any(table.row_count for table in screen.query(DataTable))
+
+
 async def listed(pilot: Pilot[Any]) -> None:
     """Open the list of networks."""
     await pilot.app.screen.run_action("adopt")
-    while not isinstance(pilot.app.screen, AdoptionScreen) or not pilot.app.screen.query_one(DataTable).row_count:
+    while not isinstance(pilot.app.screen, AdoptionScreen) or not _has_rows(pilot.app.screen):
         await pilot.pause(0.02)
     await settle(pilot)
 
@@ -144,7 +149,7 @@ async def test_a_refusal_is_told_and_can_be_repeated() -> None:
             await pilot.pause(0.02)
         assert "-n NAMESPACE" in str(told.content)
         await pilot.press("r")
-        while not pilot.app.screen.query_one(DataTable).row_count:
+        while not _has_rows(pilot.app.screen):
             await pilot.pause(0.02)
 
 
