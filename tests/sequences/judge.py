@@ -169,7 +169,7 @@ class Judge:
 
     async def check_agreement(self, *, healthy: bool) -> None:
         """Raises ViolationError if commands contradict each other, or see a fault in a network that was just deployed."""
-        asked = {"diagnose": "diagnose", "plan": "plan --exit-code"}
+        asked = {"diagnose": "diagnose", "plan": "plan --exit-code -o wide"}
         if healthy:
             asked |= {"status": "status", "check": "check"}
         results = {
