@@ -32,6 +32,7 @@ _OF_ALL: dict[str, Any] = {
     "pods.volume": "200Gi",
     "pods.network_policy": False,
     "probe.timeout": 7,
+    "platform.service_names": "full",
     "monitoring": {},
     "organization.name": "omega",
     "organization.namespace": "beta-elsewhere",
@@ -140,7 +141,9 @@ def _set_field(path: str) -> Operation:
 
 #: the edits that have most seams with other features
 _FREQUENT = ("platform.block_period", "platform.evm_version", "platform.node_allowlist", "channel.batch.timeout")
+#: an edit with the weight 0 is only played by `test_edits`, and leaves the sequences of fixed seeds as they are
+_WEIGHTS = {**dict.fromkeys(_FREQUENT, 5), "platform.service_names": 0}
 
 for _path in dict.fromkeys(path for values in CHANGES.values() for path in values):
     _platforms = tuple(platform for platform, values in CHANGES.items() if _path in values)
-    register(f"set:{_path}", _set_field(_path), weight=5 if _path in _FREQUENT else 0.4, platforms=_platforms)
+    register(f"set:{_path}", _set_field(_path), weight=_WEIGHTS.get(_path, 0.4), platforms=_platforms)
