@@ -96,7 +96,7 @@ def test_options_override_environment_and_file(
             "keymap: {run.retry: p}\n",
             "keymap.run.retry (line 1): `p` is also the key of `run.pause` on the same screen",
         ),
-        ("keymap: {dashboard.act: '!'}\n", "keymap.dashboard.act (line 1): `!` is also the key of `dashboard.shell`"),
+        ("keymap: {dashboard.act: b}\n", "keymap.dashboard.act (line 1): `b` is also the key of `dashboard.ledger`"),
         ("keymap: {file.back: f9, quit: f9}\n", "keymap.quit (line 1): `f9` is also the key of `file.back`"),
         ("- a\n", "(document) (line 1): must be a mapping"),
     ],
