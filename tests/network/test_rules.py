@@ -223,6 +223,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (BESU, [("pods.resources.limits.memory", "4Mi")], {(W, "amount-unlikely", "pods.resources.limits.memory")}),
     (BESU, [("pods", {"roles": {"job": {"values": {"a": 1}}}})], {(E, "values-refused", "pods.roles.job.values")}),
     (BESU, [("pods", {"labels": {"job-name": "a"}})], {(E, "label-reserved", "pods.labels.job-name")}),
+    (BESU, [("pods", {"allow_mesh": "linkerd"})], {(W, "mesh-opens-ports", "pods.allow_mesh")}),
     (INDY, [("pods", {"network_policy": True})], {(E, "pod-policy-platform", "pods.network_policy")}),
     # names that others gave
     (BESU, [("organizations.1.name", "coldstorage"), ("organizations.1.state", "existing")], {
