@@ -17,7 +17,7 @@ from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.platforms.fabric.names import find_msp_id
+from bevel_tui.platforms.registry import PLATFORMS
 
 #: the sections whose settings are edited most often come first
 _ORDER = ("platform", "organizations", "services", "gateway", "clusters")
@@ -77,10 +77,11 @@ def describe_default(running: Draft, setting: Setting) -> str:
     match field.path:
         case ("organizations", int(index), "namespace"):
             return namespace_of(network, network.organizations[index])
-        case ("organizations", int(index), _, "msp_id"):
-            return find_msp_id({}, network.organizations[index].name)
         case ("organizations", _, _, _) | ("platform", _) if field.kind == "secret":
             return "generated" if resolve_defaults(network).has_current_defaults else "default"
+        case ("organizations", int(index), _, str(name)):
+            derived = PLATFORMS[network.platform.type].derive_role_settings(network.organizations[index])
+            return derived.get(name, "default")
     return "default"
 
 

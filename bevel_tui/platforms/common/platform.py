@@ -113,6 +113,8 @@ class Platform(PlatformNaming):
     """Settings that the wizard's step Platform does not ask for. Lists whose entries have names get a table in the next steps."""
     labels: Mapping[str, str] = field(default_factory=dict)
     """The wizard's labels for settings whose names are not clear."""
+    derive_role_settings: Callable[[Organization], Mapping[str, str]] = lambda organization: {}
+    """The values of those role settings that follow from the organization if the preset omits them."""
     subjects: bool = False
     """Whether certificates contain the X.509 subject of their organization."""
     gateway: str = "ambassador"

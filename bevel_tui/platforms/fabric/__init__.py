@@ -17,6 +17,12 @@ if TYPE_CHECKING:
     from bevel_tui.records.network import Network, Organization
 
 
+def _derive_role_settings(organization: Organization) -> dict[str, str]:
+    from bevel_tui.platforms.fabric.names import find_msp_id
+
+    return {"msp_id": find_msp_id({}, organization.name)}
+
+
 def _genesis_objects(network: Network) -> Sequence[str]:
     from bevel_tui.platforms.fabric.names import channels
 
@@ -48,6 +54,7 @@ PLATFORM = Platform(
     settings=Fabric,
     roles=FabricRoles,
     roles_field="fabric",
+    derive_role_settings=_derive_role_settings,
     roles_description="The organization's nodes in a Fabric network.",
     namespace_suffix="net",
     pod_defaults=POD_DEFAULTS,

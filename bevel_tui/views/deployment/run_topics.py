@@ -11,6 +11,7 @@ from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from bevel_tui.platforms.common.handoff_names import describe_material
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView
@@ -19,15 +20,6 @@ from bevel_tui.views.state import RunView
 CLUSTER, IMAGES, GATEWAY, DNS, SETUP, CHECKS = "Cluster", "Images", "Gateway", "DNS", "Setup", "Checks"
 _BY_KIND = {"cluster": CLUSTER, "image": IMAGES, "address": GATEWAY, "dns": DNS, "check": CHECKS}
 _BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "Genesis", "keys": "Keys", "key": "Keys"}
-#: what a handoff copies, by a part of the name in its id
-_MATERIALS = (
-    (r"genesis|block", "genesis"),
-    (r"^msp|-ca$|tls|^(doorman|nms|cenm)", "certificates"),
-    (r"nodes?$|peers?\b|node-info", "node addresses"),
-    (r"keys|-did$|verkey|steward", "public keys"),
-    (r"-tx$|^update", "channel settings"),
-    (r"definition", "chaincode definition"),
-)
 _FIRST = (CLUSTER, IMAGES, GATEWAY, DNS)
 _IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "CAs", "Genesis": "the genesis"}
 
@@ -117,7 +109,7 @@ def name_step(step: StepView) -> str:
     if step.kind == "handoff":
         material, _, way = step.id.removeprefix("handoff/").partition("/")
         target = way.rpartition("->")[2].partition("/")[0]
-        words = next((words for pattern, words in _MATERIALS if re.search(pattern, material)), "settings")
+        words = describe_material(material)
         return f"send {words} to {target}" if "->" in way else f"share {words}"
     if step.kind == "check":
         return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from this machine"

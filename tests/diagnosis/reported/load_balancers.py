@@ -293,7 +293,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
     Recorded(
         "gateway-finds-its-ports-taken",
         REAL_CONTROL_PLANE,
-        r"traefik uses port 80, 443",
+        r"traefik uses ports 80, 443",
         r"--disable traefik",
         "Service/gateway",
         merge(
