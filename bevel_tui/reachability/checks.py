@@ -193,12 +193,17 @@ class _ClusterChecks:
     async def _choose_open_target(self, endpoint: Endpoint, addresses: Sequence[str]) -> Target | None:
         """The address that a client would use. If none accepts connections, the later checks are reported as skipped."""
         targets = self._targets(endpoint, addresses)
-        async with run_tasks(*(self._check_connection(endpoint, target) for target in targets)) as connections:
+
+        async def check_all_targets() -> tuple[CheckOutcome, ...]:
+            """Creates its coroutines only once it runs, so that an early cancellation leaves none unawaited."""
+            return await gather_or_stop(*(self._check_connection(endpoint, target) for target in targets))
+
+        async with run_tasks(check_all_targets()) as (connections,):
             chosen = targets[0].via
             if len(targets) > 1:
                 raced = await self.edge("tcp-choice", f"{endpoint.host}:{endpoint.port}", lambda: choice(targets))
                 chosen = raced.addresses[0] if raced.addresses else ""
-            verdicts = await gather_or_stop(*connections)
+            verdicts = await connections
         # the state of an address can change between the race and the probe
         open_targets = [target for target, verdict in zip(targets, verdicts, strict=True) if verdict.passed]
         if not open_targets:
