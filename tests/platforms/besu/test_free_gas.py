@@ -12,6 +12,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, NO_BALANCE_CHECK
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import besu
+from tests.virtual import play
 
 
 def list_nodes(version):
@@ -36,17 +37,20 @@ def test_a_running_node_keeps_its_pod_until_the_correction_is_applied():
 
 @pytest.mark.sandbox
 @pytest.mark.parametrize(("variables", "exit_code"), [({}, 0), ({BALANCE_CHECK_VARIABLE: "true"}, 5)])
-async def test_the_first_transaction_needs_the_check_turned_off(variables, exit_code, tmp_path):
+def test_the_first_transaction_needs_the_check_turned_off(variables, exit_code, tmp_path):
     network = besu(
         platform={"version": "26.6.0", "block_period": 1},
         gateway="haproxy",
         clusters=[{"name": "east", "context": "east", "domain": "auto"}],
         organizations=[{"name": "north", "cluster": "east", "besu": {"validators": 1}}],
         pods={"roles": {role: {"env": variables} for role in ("validator", "member")}},
-        probe={"retry": 0, "pods": False},
+        probe={"retry": 20, "pods": False},
     )
-    async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path) as sandbox:
-        events = [
-            event async for event in api.deploy(network, RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False))
-        ]
-    assert events[-1].exit_code == exit_code, events[-1]
+
+    async def deploy():
+        async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path) as sandbox:
+            options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
+            return [event async for event in api.deploy(network, options)]
+
+    finished = play(deploy())[-1]
+    assert finished.exit_code == exit_code, finished
