@@ -6,6 +6,18 @@ between runs, because inventories, events and tests contain them.
 
 from __future__ import annotations
 
+import re
+
+#: what a handoff copies, by a part of the name in its id
+_MATERIALS = (
+    (r"genesis|block", "genesis"),
+    (r"^msp|-ca$|tls|^(doorman|nms|cenm)", "certificates"),
+    (r"nodes?$|peers?\b|node-info", "node addresses"),
+    (r"keys|-did$|verkey|steward", "public keys"),
+    (r"-tx$|^update", "channel settings"),
+    (r"definition", "chaincode definition"),
+)
+
 
 def namespace_id(cluster: str, namespace: str) -> str:
     """The step that creates a namespace."""
@@ -61,3 +73,8 @@ def check_step_id(cluster: str) -> str:
 def handoff_id(what: str, source: str, target: str) -> str:
     """The step that copies `what` from `source` to `target`: organizations, or releases if there are several targets."""
     return f"handoff/{what}/{source}->{target}"
+
+
+def describe_material(name: str) -> str:
+    """Return what a user would call the material that has this name in the ID of a handoff."""
+    return next((words for pattern, words in _MATERIALS if re.search(pattern, name)), "settings")

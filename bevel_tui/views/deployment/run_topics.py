@@ -11,7 +11,7 @@ from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from bevel_tui.platforms.common.handoff_names import describe_material
+from bevel_tui.platforms.common.step_ids import describe_material
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView
