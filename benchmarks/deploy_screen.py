@@ -77,7 +77,9 @@ async def flood(control: object, stack: object) -> AsyncIterator[ev.AnyEvent]:
     yield start
     for step in start.steps:
         yield ev.StepStarted(time=time.time(), step=step.id, kind="release", cluster=step.cluster, budget=900.0)
-    began, sent, ids = time.perf_counter(), 0, [(s.id, s.cluster) for s in start.steps]
+    began = time.perf_counter()
+    sent = 0
+    ids = [(s.id, s.cluster) for s in start.steps]
     while True:
         due = int((time.perf_counter() - began) * RATE)
         while sent < due:
@@ -130,8 +132,11 @@ async def measure(seconds: float) -> None:
 
         tree.look = counted  # type: ignore[method-assign, assignment]
         await asyncio.sleep(3)  # until all 2,000 are there
-        draws[0], seen, first = 0, session.view.revision, time.perf_counter()
-        taken, lags = [], []
+        draws[0] = 0
+        seen = session.view.revision
+        first = time.perf_counter()
+        taken = []
+        lags = []
         while time.perf_counter() - first < seconds:
             before = tree.chosen.key if tree.chosen else None
             began = time.perf_counter()
@@ -171,7 +176,9 @@ def first_paint() -> None:
                 env={**os.environ, "TERM": "xterm-256color"},
             )
             best[name] = min(best.get(name, 1e9), float(done.stderr.split()[-1]) * 1000)
-    hello, models, ours = best["hello"], best["models"], best["ours"]
+    hello = best["hello"]
+    models = best["models"]
+    ours = best["ours"]
     print(f"first paint     {ours:8.0f} ms, {ours / hello:.2f} of an empty Textual application's {hello:.0f} ms, "
 f"{ours / models:.2f} of its {models:.0f} ms with the models that a preset is read with")  # fmt: skip
 

@@ -105,7 +105,8 @@ def ours(plan: Plan, pods: Mapping[str, Moments]) -> tuple[list[Task], dict[str,
         if isinstance(step, CheckStep):
             for need in task.needs:
                 await ended[need].wait()
-        when, now = moments(step, pods), 0.0
+        when = moments(step, pods)
+        now = 0.0
         for moment in sorted(when, key=lambda m: (when[m], MOMENTS.index(m))):
             await asyncio.sleep(max(0.0, when[moment] - now))
             now = max(now, when[moment])
@@ -139,7 +140,9 @@ def critical(tasks: Sequence[Task], results: Mapping[str, Result]) -> list[str]:
         return result.parts.get(task.parts.get(need), result.finished or 0.0)
 
     task = max(tasks, key=lambda t: results[t.id].finished or 0.0)
-    until, what, lines = results[task.id].finished or 0.0, "its end", []
+    until = results[task.id].finished or 0.0
+    what = "its end"
+    lines = []
     while True:
         began = results[task.id].started or 0.0
         lines.append(f"  {began:6.1f} {until - began:+6.1f} s  {task.id}: {what}")
@@ -148,9 +151,11 @@ def critical(tasks: Sequence[Task], results: Mapping[str, Result]) -> list[str]:
         need = max(task.needs, key=lambda n: there(task, n))
         if task.parts.get(need) == BEGUN:  # a check waits for the ends itself
             need = max(task.needs, key=lambda n: results[n].finished or 0.0)
-            until, what = results[need].finished or 0.0, "its end"
+            until = results[need].finished or 0.0
+            what = "its end"
         else:
-            until, what = there(task, need), _words(task.parts.get(need))
+            until = there(task, need)
+            what = _words(task.parts.get(need))
         task = by_id[need]
 
 

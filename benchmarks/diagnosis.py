@@ -53,7 +53,8 @@ def meta(name: str, namespace: str, **more: Any) -> dict[str, Any]:
 
 def pod(number: int, *, broken: bool = False) -> dict[str, Any]:
     """One pod of a StatefulSet; a broken one fails in its init container."""
-    space, name = f"org-{number % 5}", f"node-{number}-0"
+    space = f"org-{number % 5}"
+    name = f"node-{number}-0"
     labels = {"app": f"node-{number}", "statefulset.kubernetes.io/pod-name": name}
     container = {
         "image": "ghcr.io/hyperledger/besu:24.3",
@@ -98,7 +99,8 @@ def pod(number: int, *, broken: bool = False) -> dict[str, Any]:
 
 def around(number: int) -> list[dict[str, Any]]:
     """What belongs to a pod: its StatefulSet, Service, endpoints and claim."""
-    space, name = f"org-{number % 5}", f"node-{number}"
+    space = f"org-{number % 5}"
+    name = f"node-{number}"
     selector = {"app": name}
     kinds: list[tuple[str, str, dict[str, Any]]] = [
         ("StatefulSet", name, {"spec": {"replicas": 1, "selector": {"matchLabels": selector}}, "status": {"readyReplicas": 1, "replicas": 1}}),
@@ -115,7 +117,8 @@ def around(number: int) -> list[dict[str, Any]]:
 
 def event(number: int, pods: int) -> dict[str, Any]:
     about = number % pods
-    space, name = f"org-{about % 5}", f"node-{about}-0"
+    space = f"org-{about % 5}"
+    name = f"node-{about}-0"
     return {
         "kind": "Event",
         "metadata": meta(f"{name}.{number}", space),
@@ -192,7 +195,8 @@ def main() -> None:
         clusters[index] = replace(changed, objects={**changed.objects, "Pod": pods})
         diagnose(Snapshot(NOW, tuple(clusters)))
         changes.append(time.perf_counter() - began)
-    middle, worst = statistics.median(changes), max(changes)
+    middle = statistics.median(changes)
+    worst = max(changes)
     print(
         f"after one pod changed: {middle * 1000:.1f} ms ({middle / 0.05:.0%} of 50 ms), at worst {worst * 1000:.1f} ms"
     )

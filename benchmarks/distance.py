@@ -73,7 +73,8 @@ async def move_away(kubeconfig: Path, target: Path, distance: float) -> AsyncIte
 
 async def measure(kubeconfig: Path, *words: str) -> tuple[float, float]:
     """Run a command. Returns elapsed and processor seconds. Exits if it fails."""
-    before, started = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
+    before = resource.getrusage(resource.RUSAGE_CHILDREN)
+    started = time.monotonic()
     pipes = {"stdout": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.STDOUT}
     process = await asyncio.create_subprocess_exec(*PROGRAM, *words, "--kubeconfig", str(kubeconfig), **pipes)
     output, _ = await process.communicate()
@@ -85,7 +86,8 @@ async def measure(kubeconfig: Path, *words: str) -> tuple[float, float]:
 
 async def compare(direct: Path, folder: Path, preset: str, distance: float, rounds: int) -> None:
     """Deploy, and print a line for each command."""
-    near, far = folder / "near", folder / "far"
+    near = folder / "near"
+    far = folder / "far"
     await measure(direct, "deploy", preset, "--yes")
     async with move_away(direct, near, 0.0), move_away(direct, far, distance):
         for words in (("status", preset), ("deploy", preset, "--yes")):

@@ -54,9 +54,12 @@ def play_run() -> Iterator[events.AnyEvent]:
 
 async def measure(size: tuple[int, int]) -> None:
     """Print the time of one look, and its share of a core."""
-    app, view, run = BevelApp(MapScreen()), RunView(), list(play_run())
+    app = BevelApp(MapScreen())
+    view = RunView()
+    run = list(play_run())
     async with app.run_test(size=size):
-        drawing, began = app.screen.query_one(NetworkMap), time.process_time()
+        drawing = app.screen.query_one(NetworkMap)
+        began = time.process_time()
         for event in run:
             view.apply(event)
             drawing.show_drawing(describe_run(view), size[1] // 2)

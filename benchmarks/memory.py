@@ -133,7 +133,8 @@ def measure_command(arguments: list[str], environment: dict[str, str], is_done: 
     """Run bevel-tui on a pseudo-terminal until it exits. Press Ctrl+Q when `is_done`. Exits if the command fails."""
     controller, terminal = pty.openpty()
     termios.tcsetwinsize(terminal, TERMINAL_SIZE)
-    peaks, last_output = Peaks(), b""
+    peaks = Peaks()
+    last_output = b""
     deadline = time.monotonic() + TIMEOUT_SECONDS
     process = subprocess.Popen(
         [*PROGRAM, *arguments], env=environment, stdin=terminal, stdout=terminal, stderr=terminal

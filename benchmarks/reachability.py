@@ -31,7 +31,10 @@ from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.steps import Endpoint
 
-CLUSTERS, HOSTS, THINKS, TIMEOUT = 10, 40, 0.3, 3.0
+CLUSTERS = 10
+HOSTS = 40
+THINKS = 0.3
+TIMEOUT = 3.0
 
 
 class Names(asyncio.DatagramProtocol):
@@ -116,7 +119,8 @@ async def everything(
             nodes=node_questions(9),
         ):  # fmt: skip
             spent[result.target.removeprefix("http://")] += result.duration
-        done[cluster], own[cluster] = time.perf_counter() - began, max(spent.values())
+        done[cluster] = time.perf_counter() - began
+        own[cluster] = max(spent.values())
 
     await asyncio.gather(*(one(n) for n in range(1, CLUSTERS + 1)))
     return time.perf_counter() - began, done, own

@@ -33,7 +33,8 @@ FILL_IN = "FILL-IN"
 def read_busy_seconds() -> float:
     """Processor time of all processes since the machine started, from /proc/stat."""
     times = [int(field) for field in Path("/proc/stat").read_text().splitlines()[0].split()[1:9]]
-    idle, waiting_for_disk = times[3], times[4]
+    idle = times[3]
+    waiting_for_disk = times[4]
     return (sum(times) - idle - waiting_for_disk) / os.sysconf("SC_CLK_TCK")
 
 
@@ -71,7 +72,8 @@ def create_secrets(folder: Path) -> None:
 
 def measure(title: str, deploy: Callable[[], None]) -> float:
     """Print the duration of a deployment and its ratio to the floor. Returns the duration in seconds."""
-    busy, started = read_busy_seconds(), time.monotonic()
+    busy = read_busy_seconds()
+    started = time.monotonic()
     deploy()
     seconds = time.monotonic() - started
     floor = (read_busy_seconds() - busy) / (os.cpu_count() or 1)

@@ -36,7 +36,8 @@ from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.snapshot import PlannedEndpoint
 
 #: seconds for a client, and for the diagnosis to fall silent after a repair
-CLIENT, SILENCE = 45.0, 60.0
+CLIENT = 45.0
+SILENCE = 60.0
 #: codes that only repeat a complaint, and are never the right cause
 COMPLAINTS = {"POD-LOG", "POD-CONNECT", "LEDGER-HEIGHT", "LEDGER-OUTAGE"}
 #: iptables' match for the packets that a path with a small MTU loses
@@ -60,7 +61,8 @@ class Target:
         self.other = next(state for state in self.nodes if state.cluster != self.entry.cluster)
 
     def list_nodes(self, *roles: str) -> list[NodeState]:
-        if not (states := [state for state in self.nodes if state.node.role in roles]):
+        states = [state for state in self.nodes if state.node.role in roles]
+        if not states:
             raise NotRunError(f"no {roles[0]}")
         return states
 
@@ -129,7 +131,8 @@ def hang_nodes(target: Target, role: str, count: int = 1, container: str = "") -
     with ExitStack() as stack:
         names: list[str] = []
         for state in target.list_nodes(role)[-count:]:
-            pod, name = target.read_pod(state), container.format(release=state.node.release)
+            pod = target.read_pod(state)
+            name = container.format(release=state.node.release)
             if name and all(one["name"] != name for one in pod["spec"]["containers"]):
                 raise NotRunError(f"no container {name}")
             names += stack.enter_context(hang(target, pod, name))
@@ -169,7 +172,8 @@ def delete_own(target: Target, state: NodeState, *kinds: str) -> AbstractContext
 
 def delete_routes(target: Target) -> AbstractContextManager[tuple[str, ...]]:
     """Delete the routes to the last node for clients. They can belong to another release than the node."""
-    state, host = target.entry, target.find_endpoint(target.entry).host
+    state = target.entry
+    host = target.find_endpoint(target.entry).host
     steps = (step for step in target.network.steps if step.cluster == state.cluster)
     keys = (key.split("/") for step in steps for key in step.renders)
     names = [
@@ -180,7 +184,8 @@ def delete_routes(target: Target) -> AbstractContextManager[tuple[str, ...]]:
 
 
 def delete_gateway(target: Target, *kinds: str) -> AbstractContextManager[tuple[str, ...]]:
-    cluster, namespace = target.entry.cluster, target.find_endpoint(target.entry).gateway.partition("/")[0]
+    cluster = target.entry.cluster
+    namespace = target.find_endpoint(target.entry).gateway.partition("/")[0]
     return delete(target, cluster, target.read(cluster, namespace, ",".join(kinds))["items"])
 
 
@@ -205,7 +210,8 @@ def drop_packets(
 def set_wrong_record(target: Target) -> Iterator[tuple[str, ...]]:
     if not target.options.set_record:
         raise NotRunError("needs --set-record")
-    host, address = target.find_endpoint(target.entry).host, target.read_gateway_address(target.entry)
+    host = target.find_endpoint(target.entry).host
+    address = target.read_gateway_address(target.entry)
     wrong_address = target.read_gateway_address(target.other)
     subprocess.run(["sh", "-c", target.options.set_record.format(host=host, address=wrong_address)], check=True)
     try:
@@ -271,7 +277,8 @@ def swap_certificate(target: Target) -> AbstractContextManager[tuple[str, ...]]:
 @contextmanager
 def swap_gateway_certificate(target: Target) -> Iterator[tuple[str, ...]]:
     """Give the gateway another organization's certificate for JSON-RPC. Only networks with a token have one."""
-    state, other = target.entry, target.other
+    state = target.entry
+    other = target.other
     if not any(program.is_for_clients for program in state.programs):
         raise NotRunError("the network needs no token, so it has no TLS Secret")
     data = target.read(other.cluster, other.node.namespace, "secret", TLS_SECRET)["data"]
@@ -282,7 +289,8 @@ def swap_gateway_certificate(target: Target) -> Iterator[tuple[str, ...]]:
 @contextmanager
 def swap_peer_certificate(target: Target) -> Iterator[tuple[str, ...]]:
     """Give a Fabric peer the TLS Secret of another node. It reads the Secret when it starts."""
-    state, other = target.entry, target.other
+    state = target.entry
+    other = target.other
     data = target.read(other.cluster, other.node.namespace, "secret", f"{other.node.release}-tls")["data"]
     restart = (state.cluster, state.node.namespace, "delete", "pod", state.pod)
     try:
@@ -316,7 +324,8 @@ def fill_volume(target: Target) -> Iterator[tuple[str, ...]]:
 @contextmanager
 def hang_system_pod(target: Target, namespace: str, selector: str, *words: str) -> Iterator[tuple[str, ...]]:
     pods = target.read(target.entry.cluster, namespace, "pods", "-l", selector)["items"]
-    if not (running := [pod for pod in pods if pod["status"]["phase"] == "Running"]):
+    running = [pod for pod in pods if pod["status"]["phase"] == "Running"]
+    if not running:
         raise NotRunError(f"no such pod in {namespace}")
     with ExitStack() as stack:
         yield (*words, *(name for pod in running for name in stack.enter_context(hang(target, pod, ""))))
@@ -349,7 +358,8 @@ def hang_api_server(target: Target) -> Iterator[tuple[str, ...]]:
 @contextmanager
 def block_client_port(target: Target) -> Iterator[tuple[str, ...]]:
     """Drop the packets to the last node for clients inside its own cluster. Forwarded ports still reach it."""
-    pod, port = target.read_pod(target.entry), target.find_endpoint(target.entry).service.rpartition(":")[2]
+    pod = target.read_pod(target.entry)
+    port = target.find_endpoint(target.entry).service.rpartition(":")[2]
     rule = f"INPUT ! -i lo -p tcp --dport {port} -j DROP"
     target.run_beside(pod, "", f"nsenter -t $PID -n iptables -I {rule}")
     try:
@@ -409,7 +419,8 @@ def try_fault(target: Target, name: str, fault: Fault) -> Result:
         while time.monotonic() < deadline:
             send(options)
             time.sleep(1)
-        failing, report = send(options), diagnose(options, name)
+        failing = send(options)
+        report = diagnose(options, name)
         if failing and report["ledgers"][0]["takes_transactions"] == "yes":
             failing &= send(options)  # Kubernetes may have ended the fault before the diagnosis
     (ledger,) = report["ledgers"]
@@ -432,7 +443,8 @@ def wait_for_silence(options: argparse.Namespace, name: str) -> float:
     repaired = time.monotonic()
 
     def count_seconds() -> float:
-        if (seconds := time.monotonic() - repaired) > 10 * SILENCE:
+        seconds = time.monotonic() - repaired
+        if seconds > 10 * SILENCE:
             sys.exit(f"The network has not recovered from {name}.")
         return seconds
 
@@ -461,7 +473,8 @@ def main() -> None:
     parser.add_argument("--wait", type=float, default=45.0, help="seconds between a fault and its diagnosis")
     options = parser.parse_intermixed_args()
     target = Target(options)
-    if failing := send(options):
+    failing = send(options)
+    if failing:
         sys.exit(f"These clients fail without a fault: {', '.join(sorted(failing))}.")
     for title, faults in (("known faults", KNOWN), ("later faults", LATER)):
         results = []

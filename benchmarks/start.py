@@ -64,7 +64,8 @@ def measure_processor_time(arguments: list[str], environment: dict[str, str]) ->
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     controller, terminal = pty.openpty()
     termios.tcsetwinsize(terminal, TERMINAL_SIZE)
-    command, output = [sys.executable, *arguments], b""
+    command = [sys.executable, *arguments]
+    output = b""
     with subprocess.Popen(command, stdin=terminal, stdout=terminal, stderr=terminal, env=environment) as process:
         os.close(terminal)
         with suppress(OSError):  # Linux reports the end of the output as an error

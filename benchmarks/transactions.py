@@ -40,7 +40,8 @@ class Measurement:
         if not self.latencies:
             return f"no write was committed, {self.failures} failed"
         latencies = sorted(self.latencies)
-        median, slow = statistics.median(latencies), latencies[int(0.95 * len(latencies))]
+        median = statistics.median(latencies)
+        slow = latencies[int(0.95 * len(latencies))]
         rate = len(latencies) / self.seconds
         return f"{len(latencies):6} {self.failures:6} {median:8.2f} s {slow:8.2f} s {rate:9.1f}"
 

@@ -20,7 +20,8 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
-AIM_MS, REFERENCE_IMPORT_MS = 50.0, 100.0
+AIM_MS = 50.0
+REFERENCE_IMPORT_MS = 100.0
 
 
 def textual_import() -> float:

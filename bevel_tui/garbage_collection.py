@@ -12,7 +12,8 @@ import gc
 from collections.abc import Iterator
 
 #: new objects before the first search, which are about those of a command's imports, and before each later search
-_FIRST_THRESHOLD, _THRESHOLD = 500_000, 50_000
+_FIRST_THRESHOLD = 500_000
+_THRESHOLD = 50_000
 
 
 def reduce_garbage_collection() -> None:

@@ -9,7 +9,10 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator
 
-_NUMBER, _FIXED_64, _BYTES, _FIXED_32 = 0, 1, 2, 5
+_NUMBER = 0
+_FIXED_64 = 1
+_BYTES = 2
+_FIXED_32 = 5
 
 
 def encode(*fields: tuple[int, int | str | bytes]) -> bytes:
@@ -32,7 +35,8 @@ def decode_fields(data: bytes, *, may_be_cut: bool = False) -> Iterator[tuple[in
     offset = 0
     while offset < len(data):
         key, offset = _decode_varint(data, offset)
-        number, wire_type = key >> 3, key & 7
+        number = key >> 3
+        wire_type = key & 7
         if wire_type == _NUMBER:
             value, offset = _decode_varint(data, offset)
             yield number, value

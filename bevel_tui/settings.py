@@ -94,7 +94,8 @@ def _check_keymap(keymap: Mapping[str, str]) -> Iterator[PresetProblem]:
         for key in its.split(",")
     ]
     for action, key_names in keymap.items():
-        place, keys = ("keymap", action), [key.strip() for key in key_names.split(",")]
+        place = ("keymap", action)
+        keys = [key.strip() for key in key_names.split(",")]
         yield from _check_spelling(action, keys)
         for key in dict.fromkeys(keys):
             for other_action, other_key in used_keys:

@@ -42,11 +42,13 @@ def describe_release(clone: Path) -> str:
         if content is None or not Path(path).match("platforms/*/charts/*/Chart.yaml"):
             continue
         chart_metadata = yaml.safe_load(content)
-        name, version = chart_metadata["name"], chart_metadata["version"]
+        name = chart_metadata["name"]
+        version = chart_metadata["version"]
         if name not in behaviours() or name in CHARTS:
             continue
         charts[name] = {"version": version, "digest": digest(archive.read(name, version))}
-        published_tag, folder = f"{name}-{version}", path.removesuffix("/Chart.yaml")
+        published_tag = f"{name}-{version}"
+        folder = path.removesuffix("/Chart.yaml")
         if name.startswith(USABLE_FROM_REPOSITORY) and run_git(clone, "tag", "--list", published_tag):
             changed = run_git(clone, "diff", "--name-only", f"--relative={folder}", published_tag, TAG, "--", f"{folder}/templates")  # fmt: skip
             templates = changed.decode().split()

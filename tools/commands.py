@@ -66,7 +66,8 @@ def markdown() -> str:
             lines += ["```text", paragraph.removeprefix("\b").strip("\n"), "```", ""] if kept else [paragraph, ""]
         rows = list(options(command, ctx))
         lines += _make_table([row for row in rows if row not in common])
-        if shared := [f"`{re.search(r'--[a-z-]+', flag)[0]}`" for flag, meaning in rows if (flag, meaning) in common]:
+        shared = [f"`{re.search(r'--[a-z-]+', flag)[0]}`" for flag, meaning in rows if (flag, meaning) in common]
+        if shared:
             lines += [f"Common options: {', '.join(shared)}.", ""]
     return "\n".join(lines)
 

@@ -170,7 +170,8 @@ def _mark_omitted(modules: list[Path], schemas: dict[str, Any]) -> None:
                 schema = schemas.get(f"{package}.{name}")
                 if not schema or "properties" not in schema:
                     continue
-                omitted, always = [], []
+                omitted = []
+                always = []
                 for kind, member, omitempty in _MEMBER.findall(body):
                     shape = schema["properties"].get(member, {})
                     plain = shape.get("type") in {"string", "integer", "number", "boolean", "array", "object"}

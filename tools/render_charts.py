@@ -65,7 +65,8 @@ def check_charts(*, may_write: bool, demands_revisions: bool) -> list[str]:
     from tests.charts import chart_checks, chart_lock, chart_variants
 
     faults = [f"no network uses patch {name}" for name in chart_variants.list_unused_patches()]
-    releases, digests = chart_variants.find_distinct_releases(), {}
+    releases = chart_variants.find_distinct_releases()
+    digests = {}
     for (name, step), (chart_digest, objects) in zip(
         releases.items(), render_releases(list(releases.values())), strict=True
     ):
@@ -115,7 +116,8 @@ def _represent_text(dumper: yaml.SafeDumper, text: str) -> yaml.Node:
 def print_difference(commit: str) -> None:
     """Print how the manifests of the work tree differ from those of a commit."""
     with tempfile.TemporaryDirectory() as name:
-        folder, earlier_root = Path(name), Path(name, "source")
+        folder = Path(name)
+        earlier_root = Path(name, "source")
         earlier_root.mkdir()
         archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE, check=True).stdout
         subprocess.run(["tar", "-x", "-C", earlier_root], input=archive, check=True)

@@ -92,7 +92,8 @@ async def write_backups(
     for backup in backups:
         _write_backup(network, backup, options, tell, warn)
         failures += _report_missing_objects(network, backup)
-    if others := [organization.name for organization in network.organizations if not organization.managed]:
+    others = [organization.name for organization in network.organizations if not organization.managed]
+    if others:
         warn(f"This backup leaves out {', '.join(others)}. To save an organization that you operate, add: --as ORG")
     tell(f"To restore a backup: bevel-tui restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
     if failures:
@@ -187,8 +188,10 @@ class RestoreOptions:
 
 async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, warn: Tell) -> None:
     """Create the objects and volumes of a backup that the cluster lacks. Deploy the network afterwards. Raises BevelError."""
-    context, folder = options.context, options.folder
-    kubeconfig, storage_class = options.kubeconfig, options.storage_class
+    context = options.context
+    folder = options.folder
+    kubeconfig = options.kubeconfig
+    storage_class = options.storage_class
     if backup.volumes:  # before the keys are created, because a deployment would start them with empty volumes
         await steps.check_volumes(backup, context, folder, kubeconfig=kubeconfig, storage_class=storage_class)
     created = await steps.restore_backup(

@@ -22,11 +22,13 @@ async def read_loopback_routes(network: Network, *, kubeconfig: str | None = Non
 
     routes: dict[str, str] = {}
     for cluster in network.clusters:
-        if local := find_by_context(cluster.context):
+        local = find_by_context(cluster.context)
+        if local:
             routes |= local.routes
             continue
         with suppress(ApiError, BevelError):
             async with await KubeClient.connect(cluster.context, cluster.kubeconfig or kubeconfig) as client:
-                if simulation := await simulation_of(client):
+                simulation = await simulation_of(client)
+                if simulation:
                     routes |= simulation.dial
     return routes

@@ -77,7 +77,8 @@ class _Commands(help_format.ClickGroup):
         names = COMMANDS if ctx.meta.get(SHOWS_ALL) else EVERYDAY
         width = max(map(len, names))
         for heading, commands in SECTIONS.items():
-            if rows := [(name.ljust(width), description) for name, description in commands.items() if name in names]:
+            rows = [(name.ljust(width), description) for name, description in commands.items() if name in names]
+            if rows:
                 with formatter.section(heading):
                     formatter.write_dl(rows)
 
@@ -124,7 +125,8 @@ def _list_given(ctx: click.Context, names: tuple[str, ...]) -> list[str]:
 
 
 def _refuse_misplaced_options(ctx: click.Context, names: tuple[str, ...]) -> None:
-    if flags := ", ".join(_FLAGS.get(name, f"--{name.replace('_', '-')}") for name in _list_given(ctx, names)):
+    flags = ", ".join(_FLAGS.get(name, f"--{name.replace('_', '-')}") for name in _list_given(ctx, names))
+    if flags:
         raise click.UsageError(f"{flags} must come after the command: bevel-tui {ctx.invoked_subcommand} {flags} ...")
 
 
@@ -138,7 +140,8 @@ def move_options_behind(arguments: list[str]) -> list[str]:
     place = 0
     while place < len(arguments) and arguments[place].partition("=")[0] in _KUBECTL:
         place += 1 if "=" in arguments[place] else 2
-    flags, command_arguments = arguments[:place], arguments[place:]
+    flags = arguments[:place]
+    command_arguments = arguments[place:]
     if command_arguments and command_arguments[0] in {*COMMANDS, *ALIASES}:
         return [*command_arguments, *flags]
     return arguments

@@ -72,14 +72,16 @@ def command(
             f"Network {network.name} has no addresses yet: its cluster domains are set to `auto`.",
             remedy="Deploy the network first. With --offline, specify the domains: --domain CLUSTER=DOMAIN.",
         )
-    if (form := options.chosen_format()) is not None:
+    form = options.chosen_format()
+    if form is not None:
         _print_addresses(network, form)
         return
     output = output or Path(f"{network.name}-connection")
     names, missing = asyncio.run(
         write_files(network, output, kubeconfig, offline=offline, identity=identity, force=force)
     )
-    if addresses := list_main_addresses(api.endpoints(network)):
+    addresses = list_main_addresses(api.endpoints(network))
+    if addresses:
         click.echo(f"Applications connect to network {network.name} at:")
         click.echo("".join(f"  {line}\n" for line in addresses))
     for reason in missing:

@@ -132,7 +132,8 @@ def contract_deploy(**given: Any) -> None:
     source = ContractSource(**fields, **_read_request(given))
     preset = options.require_preset(given["preset"])
     network = options.load_network(preset, decide=False)
-    if local := find_local_network(network):
+    local = find_local_network(network)
+    if local:
         source = replace(source, default_registry=local.registry)
     preset_text = None
     run_fields = {name: given[name] for name in ("kubeconfig", "charts", "gateway_charts", "timeout")}
@@ -284,7 +285,8 @@ def _confirm_run(network: Network, source: ContractSource, run_options: api.RunO
 
 def _confirm_repeated_call(network: Network, run_options: api.RunOptions) -> None:
     effects = asyncio.run(api.preview(network, run_options)).effects
-    if repeated := "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated"):
+    repeated = "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated")
+    if repeated:
         remedy = f"{repeated}. To confirm the call, pass its arguments again or add --yes."
         confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
 

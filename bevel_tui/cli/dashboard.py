@@ -131,7 +131,8 @@ def build_screen(
     shown: dict[str, ShownEffects | None] = {}
 
     def retry(name: str) -> None:
-        if (network := source.network(name)) is not None:
+        network = source.network(name)
+        if network is not None:
             options = make_options(shown=shown.pop(name, None))
             deployment = Deployment(network=network, options=options, rehearsal=rehearsal, is_stored=True)
             dashboard.app.push_screen(DeployScreen(deployment))

@@ -94,7 +94,8 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
     start_clusters = partial(_start_local_clusters, preset) if is_local(network) and not options.sandbox else None
     # a question needs running clusters, and JSON lines begin with run-started
     if start_clusters is not None and (options.needs_consent or options.output == "jsonl"):
-        network, start_clusters = await start_clusters(network, None), None
+        network = await start_clusters(network, None)
+        start_clusters = None
     run_options = replace(given_options, left_alone=shared.get_left_alone())
     if options.needs_consent:
         plan = api.plan(network)

@@ -86,7 +86,8 @@ def _refuse_guess(*, is_named: bool) -> None:
     deployed = options.get_found_network()
     if deployed is None or (is_named and not deployed.unread):
         return
-    name, context = deployed.network.name, quoted(deployed.found.contexts[0])
+    name = deployed.network.name
+    context = quoted(deployed.found.contexts[0])
     remedy = f"If you mean network {name}, add its name: bevel-tui destroy {name}"
     if deployed.unread:
         remedy = f"If you mean network {name}, add: {'' if is_named else name + ' '}--context {context}"
@@ -129,7 +130,8 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
     from bevel_tui.views.effects import format_effect
 
     preview = await preview_removal(network, run_options)
-    if needed := [change for change in preview.changes if change.needs]:
+    needed = [change for change in preview.changes if change.needs]
+    if needed:
         message = "The purge would stop the ledger of the other organizations for good."
         raise BevelError(
             Code.DESTRUCTIVE, message, details=tuple(change.cause for change in needed), remedy=needed[0].remedy

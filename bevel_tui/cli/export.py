@@ -97,7 +97,8 @@ def _require_folder(output: Path | None) -> Path:
 
 
 def _refuse_adopted_organizations(network: Network) -> None:
-    if existing := [organization.name for organization in network.organizations if organization.state == "existing"]:
+    existing = [organization.name for organization in network.organizations if organization.state == "existing"]
+    if existing:
         raise BevelError(
             Code.USAGE,
             f"The releases for {', '.join(existing)} keep their current values, which are not included in the export.",
@@ -147,7 +148,8 @@ def _refuse_source_folders(network: Network) -> None:
     from bevel_tui.platforms.registry import platform
 
     sources = platform(network.platform.type).sources()
-    if builds := sources.list_builds(network) if sources else ():
+    builds = sources.list_builds(network) if sources else ()
+    if builds:
         raise BevelError(
             Code.USAGE,
             f"An export builds no image, but {builds[0].subject} names a source folder.",

@@ -19,7 +19,8 @@ def command(ctx: click.Context, /, path: tuple[str, ...]) -> None:
 
     context = ctx.find_root()
     if path == ("all",):
-        context.meta[SHOWS_ALL], path = True, ()
+        context.meta[SHOWS_ALL] = True
+        path = ()
     for name in path:
         if not isinstance(context.command, click.Group):
             break

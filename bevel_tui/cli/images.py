@@ -90,7 +90,8 @@ def _write_download(chart: NeededChart) -> str:
     """The command that downloads a chart. Empty for a local one."""
     from bevel_tui.clusters.helm.chart_archive import is_archive_url
 
-    source, version = quoted(chart.source), f"--version {chart.version} --destination charts"
+    source = quoted(chart.source)
+    version = f"--version {chart.version} --destination charts"
     if "://" not in chart.source:
         return ""
     if chart.source.startswith("oci://"):

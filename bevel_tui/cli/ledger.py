@@ -155,7 +155,8 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     async def read() -> None:
         async with aclosing(api.follow_ledger(network, query, kubeconfig=arguments.kubeconfig)) as entries:
             async for given_entry in entries:
-                if (entry := view.apply(given_entry)) is not None:
+                entry = view.apply(given_entry)
+                if entry is not None:
                     _print_news(printer, entry, arguments)
 
     with cancel_on_signals() as cancel:

@@ -102,6 +102,7 @@ def _print_plan(network: Network, output: str) -> None:
 
         requirements = "\n".join(f"  {line}" for line in list_requirements(api.footprint(deployment_plan)))
         text += f"\nCluster requirements\n{requirements}\n"
-        if weak_points := "\n".join(f"  {line}" for line in describe_weak_points(resolve_defaults(network))):
+        weak_points = "\n".join(f"  {line}" for line in describe_weak_points(resolve_defaults(network)))
+        if weak_points:
             text += f"\nWhat the network cannot survive\n{weak_points}\n"
     sys.stdout.write(text)

@@ -76,7 +76,8 @@ def _read_deployed_preset(name: str | None, contexts: tuple[str, ...], kubeconfi
         ) from None
     if deployed.found.state == "unrecorded":
         click.echo("note: The clusters store only the preset of this network's first deployment.", err=True)
-    if unfinished := describe_unfinished(deployed):
+    unfinished = describe_unfinished(deployed)
+    if unfinished:
         click.echo(f"note: {unfinished}", err=True)
         return f"{dump(deployed.network)}# {unfinished}\n"
     return dump(deployed.network)

@@ -105,7 +105,8 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
     for session in app.sessions:
         if session.deployment is None or session.deployment.check:
             continue
-        last, is_repair = session, session.deployment.is_stored
+        last = session
+        is_repair = session.deployment.is_stored
         if session.deployment.rehearsal and session.deployment.preset:
             last_rehearsal = session
     if last is None:

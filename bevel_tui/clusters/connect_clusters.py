@@ -141,7 +141,8 @@ async def _connect_one(name: str, context: str, kubeconfig: str | None, open_clu
     try:
         client = await open_cluster(context, kubeconfig)
     except BevelError as error:
-        if local := find_by_context(context):
+        local = find_by_context(context)
+        if local:
             error.remedy = local.start_remedy
         raise
     try:

@@ -12,7 +12,8 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 
 def make_dialer(access: ConnectedCluster) -> Dialer:
     """Return the dialer for the clusters around this one."""
-    if local := find_by_context(access.context):
+    local = find_by_context(access.context)
+    if local:
         return Dialer(local.routes)
     return Dialer(dict(access.simulation.dial), is_simulated=True) if access.simulation is not None else Dialer()
 
@@ -25,7 +26,8 @@ async def read_dialer(access: ConnectedCluster) -> Dialer:
 
 def make_resolver(access: ConnectedCluster, network: Network, dialer: Dialer) -> Resolver:
     """Return the resolver for the clusters around this one."""
-    if local := find_by_context(access.context):
+    local = find_by_context(access.context)
+    if local:
         return Resolver(dialer, domains=local.domains)
     authority = access.simulation.dns if access.simulation is not None else None
     return Resolver.choose(dialer, authority=authority, resolvers=network.dns.resolvers)

@@ -40,7 +40,9 @@ from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import run_tasks
 
 #: values of `Problem.code`: the user or the pod is not allowed; the pod cannot run; it has not ended in time
-DENIED, STUCK, LATE = "job-denied", "job-stuck", "job-late"
+DENIED = "job-denied"
+STUCK = "job-stuck"
+LATE = "job-late"
 _RIGHTS = "You need permission to create and delete Jobs, to watch pods and events, and to read logs in that namespace."
 #: reasons of a waiting container that will not change without an intervention
 _STUCK = frozenset(
@@ -122,8 +124,11 @@ class _PodWait:
     """One wait for a Job's pod. The time in which an autoscaler adds a node does not count as the pod's."""
 
     def __init__(self, job: StartedJob, has_arrived: Callable[[Pod], bool], goal: str, seconds: float) -> None:
-        self._access, self._ref = job.access, job.ref
-        self._has_arrived, self._goal, self._seconds = has_arrived, goal, seconds
+        self._access = job.access
+        self._ref = job.ref
+        self._has_arrived = has_arrived
+        self._goal = goal
+        self._seconds = seconds
         self._limit = asyncio.timeout(seconds)
         #: the scheduler's message while no node takes the pod
         self._unschedulable = ""
@@ -251,7 +256,8 @@ async def delete_leftover_jobs(
     Another run may use a Job until its deadline. A caller with the network's Lease deletes all of them, and waits until
     their pods have released their volumes.
     """
-    client, labels = access.client, f"{ROLE}={role},{NETWORK}={network}"
+    client = access.client
+    labels = f"{ROLE}={role},{NETWORK}={network}"
     with _explain_api_errors(access, namespace):
         for job in map(KubeObject, await client.list("batch/v1", "Job", namespace, labels=labels)):
             if has_lease or _is_expired(job):

@@ -68,7 +68,8 @@ class _MeasurementReader:
         lease = KubeObject(
             await self._client.get(ObjectRef("coordination.k8s.io/v1", "Lease", machine, "kube-node-lease"))
         )
-        if renewed_at := lease.spec.time("renewTime"):
+        renewed_at = lease.spec.time("renewTime")
+        if renewed_at:
             self.machines[machine] = replace(self.machines[machine], heartbeat_age=age(self._cluster, renewed_at))
 
     async def read_summary(self, machine: str) -> None:
@@ -77,13 +78,15 @@ class _MeasurementReader:
         usage = _parse_usage(summary.part("node"))
         self.machines[machine] = replace(self.machines[machine], has_responded=True, usage=usage)
         for stats in summary.parts("pods"):
-            namespace, name = stats.text("podRef", "namespace"), stats.text("podRef", "name")
+            namespace = stats.text("podRef", "namespace")
+            name = stats.text("podRef", "name")
             if (namespace, name) not in self._pod_names:
                 continue
             for container in stats.parts("containers"):
                 self.containers[f"{namespace}/{name}/{container.text('name')}"] = _parse_usage(container)
             for volume in stats.parts("volume"):
-                if (claim := volume.text("pvcRef", "name")) and volume.number("capacityBytes"):
+                claim = volume.text("pvcRef", "name")
+                if claim and volume.number("capacityBytes"):
                     self.volumes[f"{namespace}/{claim}"] = _parse_volume(volume)
 
     async def read_metrics(self, pod: Pod) -> None:

@@ -59,7 +59,8 @@ async def observe(
         try:
             rules(running)
         except NotObserved as missing:
-            questions, rules = missing.questions, missing.resume or rules
+            questions = missing.questions
+            rules = missing.resume or rules
         except BevelError:  # the caller's `decide` raises it
             return running
         else:

@@ -55,7 +55,8 @@ class NetworkOperation:
     """One command in connected clusters. Each decision starts from a new observation."""
 
     def __init__(self, network: Network, clusters: Mapping[str, ConnectedCluster], *, changes: bool = True) -> None:
-        self._network, self._clusters = network, clusters
+        self._network = network
+        self._clusters = clusters
         self._command = Command("operate" if changes else "read")
 
     async def propose(self) -> Proposal:

@@ -57,7 +57,8 @@ async def run_probe(
     def took() -> float:
         return time.perf_counter() - started
 
-    labels, seconds = network_labels(network.name), START + longest_duration(questions, patience)
+    labels = network_labels(network.name)
+    seconds = START + longest_duration(questions, patience)
     body = job(jobs.name_job("probe"), place.namespace, labels, network.probe_image, questions, timeout=patience)
     try:
         await jobs.require_job_rights(access, place.namespace)

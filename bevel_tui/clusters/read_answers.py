@@ -63,7 +63,8 @@ def list_first_questions(network: Network, clusters: Iterable[str], command: Com
             yield ObjectList(name, "storage.k8s.io/v1", "StorageClass")
     goal = command.goal
     for organization in network.organizations if goal.uses_data or goal.changes_releases else ():
-        cluster, namespace = organization.cluster, namespace_of(network, organization)
+        cluster = organization.cluster
+        namespace = namespace_of(network, organization)
         if organization.managed and cluster in clusters:
             yield from list_namespace_questions(cluster, namespace)
             yield ObjectList(cluster, "v1", "PersistentVolumeClaim", namespace)

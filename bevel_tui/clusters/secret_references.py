@@ -119,7 +119,8 @@ def secret_references(step: Step) -> Iterator[SecretValue]:
 
 
 def _refuse_unfit_values(values: Mapping[SecretValue, str], first_users: Mapping[SecretValue, str]) -> None:
-    in_scripts, in_urls = [], []
+    in_scripts = []
+    in_urls = []
     for reference, value in values.items():
         source = f"environment variable {reference.env}" if reference.env is not None else f"file {reference.file}"
         if reference.url and not _URL.fullmatch(value):
@@ -157,7 +158,8 @@ def _look_up(reference: SecretValue) -> str:
 
 
 def _docker_config(fields: Mapping[str, str]) -> str:
-    user, password = fields.get("username", ""), fields.get("password", "")
+    user = fields.get("username", "")
+    password = fields.get("password", "")
     entry = {
         "username": user,
         "password": password,

@@ -75,7 +75,8 @@ def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | N
     """Like `read_planned_claims`, from objects that were read before. Pure."""
     if not any(step.chart in record.volumes for record in PLATFORMS.values()):
         return []
-    claims, namespace = [], step.namespace
+    claims = []
+    namespace = step.namespace
     for manifest in _render_stateful_sets(step):
         stateful_set = ObjectRef("apps/v1", "StatefulSet", manifest.name, namespace)
         installed = {template.name: template.json for template in Workload(get(stateful_set)).claim_templates}

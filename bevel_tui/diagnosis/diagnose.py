@@ -45,7 +45,8 @@ def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Fi
     """
     findings: list[Finding] = []
     for cluster in snapshot.clusters:
-        pending, past_lines = find_pending_objects(snapshot, cluster), find_past_lines(snapshot, cluster)
+        pending = find_pending_objects(snapshot, cluster)
+        past_lines = find_past_lines(snapshot, cluster)
         findings += _diagnose_cluster(cluster, pending, past_lines)
     findings += (
         _insert_cluster_context(snapshot, finding) for rule in (*ACROSS, report_shortages) for finding in rule(snapshot)

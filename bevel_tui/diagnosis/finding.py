@@ -118,7 +118,8 @@ def replace_remedy(finding: Finding, remedy: str, command: str | None = None) ->
 
 def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Finding:
     """Return the finding with another sentence in its cause. `quotation` has the words of other programs in this sentence."""
-    facts, problem = finding.facts, finding.facts.problem or finding.cause
+    facts = finding.facts
+    problem = finding.facts.problem or finding.cause
     facts = replace(
         facts, quotation=f"{facts.quotation} {quotation}".strip(), problem=problem, details=(*facts.details, sentence)
     )
@@ -139,7 +140,8 @@ def mask_finding(finding: Finding) -> Finding:
     facts = finding.facts
     if not has_hint_of_secret(" ".join((finding.cause, finding.remedy, facts.quotation, *finding.evidence))):
         return finding
-    evidence, details = tuple(map(mask_text, finding.evidence)), tuple(map(mask_text, facts.details))
+    evidence = tuple(map(mask_text, finding.evidence))
+    details = tuple(map(mask_text, facts.details))
     texts = {"cause": mask_text(finding.cause), "remedy": mask_text(finding.remedy), "evidence": evidence}
     facts = replace(facts, quotation=mask_text(facts.quotation), problem=mask_text(facts.problem), details=details)
     return finding.model_copy(update=texts).with_facts(facts)

@@ -155,7 +155,8 @@ def list_mounted_objects(pod: Pod) -> Iterator[tuple[str, str]]:
     """(kind, name) of the claims, Secrets and ConfigMaps that a pod mounts and that are not optional."""
     for volume in pod.pod_spec.volumes:
         for field, kind, name_field in _VOLUME_SOURCES:
-            if (name := volume.text(field, name_field)) and not volume.flag(field, "optional"):
+            name = volume.text(field, name_field)
+            if name and not volume.flag(field, "optional"):
                 yield kind, name
 
 
@@ -180,7 +181,8 @@ def _index_events(snapshot: ClusterSnapshot, kind: str) -> dict[tuple[str | None
     index: dict[tuple[str | None, str], list[KubeEvent]] = {}
     for event in snapshot.of("Event"):
         if event.value("involvedObject", "kind") == kind:
-            subject, message = event.subject, event.message
+            subject = event.subject
+            message = event.message
             plain = KubeEvent({**event, "message": message.removeprefix(_COMBINED)}) if _COMBINED in message else event
             index.setdefault((subject.namespace or None, subject.name), []).append(plain)
     return index
@@ -213,7 +215,8 @@ def list_failed_creations(snapshot: ClusterSnapshot) -> list[tuple[str, Workload
     failures: list[tuple[str, Workload, list[KubeEvent]]] = []
     for kind in POD_CREATORS:
         for workload in snapshot.of(kind):
-            if events := [event for event in events_about(snapshot, workload, kind) if event.reason == "FailedCreate"]:
+            events = [event for event in events_about(snapshot, workload, kind) if event.reason == "FailedCreate"]
+            if events:
                 failures.append((kind, workload, events[::-1]))
     return failures
 
@@ -282,7 +285,8 @@ def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str,
             return "Deployment", owner.name.rpartition("-")[0]
         if parent is None:
             return owner.kind, owner.name
-        current, kind = parent, owner.kind
+        current = parent
+        kind = owner.kind
     for stateful_set in snapshot.of("StatefulSet") if kind == "PersistentVolumeClaim" else ():
         if _is_claim_of(stateful_set, current.name):
             return "StatefulSet", stateful_set.name

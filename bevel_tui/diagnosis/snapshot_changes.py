@@ -39,7 +39,8 @@ def between(before: Snapshot, after: Snapshot, then: Diagnosis, now: Diagnosis) 
         old = old_clusters.get(cluster.cluster)
         if old is not None and old is not cluster:
             moments += _compare_clusters(after.taken, old, cluster)
-    earlier, later = _index_problems(then), _index_problems(now)
+    earlier = _index_problems(then)
+    later = _index_problems(now)
     for key in later.keys() ^ earlier.keys():
         finding = later.get(key) or earlier[key]
         place = (finding.cluster, finding.namespace, finding.kind, finding.name)
@@ -83,7 +84,8 @@ def _compare_objects(time: float, old: ClusterSnapshot, new: ClusterSnapshot, ki
         if old_object is None:
             yield Moment(time, new.cluster, obj.namespace, kind, obj.name, "came", describe_state(kind, obj))
         elif old_object.json is not obj.json:
-            before, after = describe_state(kind, old_object), describe_state(kind, obj)
+            before = describe_state(kind, old_object)
+            after = describe_state(kind, obj)
             if before != after:
                 yield Moment(time, new.cluster, obj.namespace, kind, obj.name, "changed", f"{before} -> {after}")
     for namespace, name in old_objects:

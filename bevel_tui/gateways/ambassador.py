@@ -50,7 +50,8 @@ DEFAULTS = GatewayChart("bevel-gateway-defaults", "1.0.0", "Apache-2.0")
 REPLICAS = 2
 
 _DRAIN = Correction("gateway-drain", "A drain can stop both pods of Emissary, and with them all links to this cluster.")
-_BUDGET_KEY, _BUDGET = "podDisruptionBudget", {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow"}
+_BUDGET_KEY = "podDisruptionBudget"
+_BUDGET = {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow"}
 #: The load balancer must forget a deleted pod before it stops, because Besu waits for 30 s after a refused connection.
 _LIFECYCLE = {"preStop": {"exec": {"command": ["sleep", "5"]}}}
 _PAUSE = Correction(
@@ -109,15 +110,18 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
 
 def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[Endpoint]) -> tuple[Step, ...]:
     namespace = namespace_step(network, cluster, NAMESPACE)
-    crds_id, gateway_id = gateway_crds_id(cluster.name), gateway_ready_id(cluster.name)
+    crds_id = gateway_crds_id(cluster.name)
+    gateway_id = gateway_ready_id(cluster.name)
     if network.gateway.edition == "edge-stack":
         namespaces = [namespace]
         crds = release_step(namespace, crds_id, "edge-stack-crds", EDGE_STACK_CRDS, {})
-        chart, values = EDGE_STACK, _edge_stack_values(network, cluster, exposed)
+        chart = EDGE_STACK
+        values = _edge_stack_values(network, cluster, exposed)
     else:
         namespaces = [namespace_step(network, cluster, CRDS_NAMESPACE), namespace]
         crds = release_step(namespaces[0], crds_id, "emissary-crds", EMISSARY_CRDS, {"enableLegacyVersions": False})
-        chart, values = EMISSARY, _emissary_values(network, cluster, exposed)
+        chart = EMISSARY
+        values = _emissary_values(network, cluster, exposed)
     gateway = release_step(namespace, gateway_id, chart.name, chart, values, crds_id)
     # the early readiness probe is no reason to upgrade an installed gateway
     gateway = replace(gateway, earlier=(EarlierForm(_without_probe(values), gateway.patches),))

@@ -36,7 +36,8 @@ from bevel_tui.records.steps import (
 _PUBLIC = {AWS_SCHEME: "internet-facing"}
 
 #: nominal seconds until a cloud's load balancer has an address, and until the user has created the DNS records
-ADDRESS_SECONDS, DNS_SECONDS = 1.0, 2.0
+ADDRESS_SECONDS = 1.0
+DNS_SECONDS = 2.0
 
 #: (network, cluster, its exposed endpoints) -> the steps that install its gateway
 InstallationPlanner = Callable[[Network, Cluster, Sequence[Endpoint]], tuple[Step, ...]]
@@ -244,7 +245,8 @@ def plan_gateway(
     network: Network, cluster: Cluster, endpoints: Sequence[Endpoint], install: InstallationPlanner
 ) -> tuple[Step, ...]:
     """Return the steps of `GatewayModule.steps` for a gateway that bevel-tui installs unless the cluster has one."""
-    exposed, existing = exposed_endpoints(endpoints), cluster.existing_gateway
+    exposed = exposed_endpoints(endpoints)
+    existing = cluster.existing_gateway
     if not exposed:
         return ()
     if existing is None:

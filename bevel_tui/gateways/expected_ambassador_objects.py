@@ -90,8 +90,10 @@ def edge_stack_crds(step: ReleaseStep) -> list[MutableObject]:
 
 def edge_stack(step: ReleaseStep) -> list[MutableObject]:
     """Return the objects of Edge Stack: those of Emissary, the licence Secret, Redis, authentication and rate limits."""
-    name, namespace = step.release, str(step.namespace)
-    values, licence = JsonView(step.values["emissary-ingress"]), from_secret(f"{name}-secrets", name)
+    name = step.release
+    namespace = str(step.namespace)
+    values = JsonView(step.values["emissary-ingress"])
+    licence = from_secret(f"{name}-secrets", name)
     redis = f"{name}-redis"
     redis_labels = {"app.kubernetes.io/name": redis, "app.kubernetes.io/instance": name}
     tag = step.values["redis"]["image"]["tag"]
@@ -171,7 +173,8 @@ def _build_gateway(
     step: ReleaseStep, values: JsonView, image: str, listeners: str, *volumes: MutableObject
 ) -> list[MutableObject]:
     """Return the objects that both editions have in common: the templates of emissary-ingress, with their `values`."""
-    name, namespace = step.release, str(step.namespace)
+    name = step.release
+    namespace = str(step.namespace)
     labels = {"app.kubernetes.io/name": name, "app.kubernetes.io/instance": name}
     selector = {**labels, "profile": "main"}
     template = add_placement(pod(selector, name, [_build_container(image, values)]), values)

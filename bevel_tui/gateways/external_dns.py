@@ -141,7 +141,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """Return the chart's objects in reduced form [external-dns-1.21.1/templates]. Raises KeyError for another chart."""
     if step.chart != EXTERNAL_DNS_CHART.name:
         raise KeyError(step.chart)
-    values, namespace = step.values, str(step.namespace)
+    values = step.values
+    namespace = str(step.namespace)
     labels = {"app.kubernetes.io/name": NAME, "app.kubernetes.io/instance": step.release}
     metrics = service(NAME, namespace, selector=labels, ports=[("http", 7979)])
     metrics["metadata"]["labels"] = dict(labels)

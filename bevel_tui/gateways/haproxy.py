@@ -49,7 +49,8 @@ from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.records.steps import EarlierForm, Endpoint, ObjectRef, ReleaseStep, Step
 
-NAMESPACE, RELEASE = "ingress-controller", "haproxy"
+NAMESPACE = "ingress-controller"
+RELEASE = "haproxy"
 #: fullnameOverride in Bevel's values; without it all objects would be named haproxy-haproxy-ingress
 NAME = "haproxy-ingress"
 SERVICE = ObjectRef("v1", "Service", NAME, NAMESPACE)
@@ -193,7 +194,8 @@ def build_route(need: RouteNeed, gateway: str) -> list[Object]:
     """See `RouteWriter`."""
     rules = [(need.host, need.service, need.service_port)]
     route = ingress(need.name, need.namespace, rules, passthrough=need.protocol == "tls", ingress_class=gateway)
-    spec, annotations = route["spec"], route["metadata"].setdefault("annotations", {})
+    spec = route["spec"]
+    annotations = route["metadata"].setdefault("annotations", {})
     annotations[f"{HAPROXY_PREFIX}timeout-server"] = REQUEST_TIMEOUT
     paths = spec["rules"][0]["http"]["paths"]
     if need.paths:
@@ -214,7 +216,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """Return the chart's objects in reduced form [haproxy-ingress-0.14.6/templates]. Raises KeyError for another chart."""
     if step.chart != HAPROXY.name:
         raise KeyError(step.chart)
-    controller, namespace = step.values["controller"], str(step.namespace)
+    controller = step.values["controller"]
+    namespace = str(step.namespace)
     service = controller["service"]
     labels = {"app.kubernetes.io/name": NAME, "app.kubernetes.io/instance": step.release}
     prefixes = {"httpPorts": "http", "httpsPorts": "https", "extraPorts": "extra-port"}
@@ -245,7 +248,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def _build_pod(labels: dict[str, str], step: ReleaseStep) -> MutableObject:
-    controller, namespace = step.values["controller"], step.namespace
+    controller = step.values["controller"]
+    namespace = step.namespace
     tag = controller.get("image", {}).get("tag", f"v{step.chart_version}")
     ports = {"http": 80, "https": 443, "stats": 1936, "healthz": 10253}
     server = {

@@ -86,7 +86,8 @@ def list_effects(past: PermanentFacts, wanted: Network) -> tuple[Effect, ...]:
 
 def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect]:
     for field in TABLE:
-        old_value, new_value = field.of(founding), field.of(wanted)
+        old_value = field.of(founding)
+        new_value = field.of(wanted)
         if old_value == new_value or (founding.platform.type != wanted.platform.type and field.kind != "never"):
             continue
         yield Effect(field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, field.reason)

@@ -69,7 +69,8 @@ def _compare_values(before: Any, after: Any, place: _FieldPlace) -> Iterator[Cha
 def _compare_entries(before: Sequence[Any], after: Sequence[Any], place: _FieldPlace) -> Iterator[ChangedField]:
     positions = {entry.name: index for index, entry in enumerate(after)}
     for entry in before:
-        if (index := positions.get(entry.name)) is None:
+        index = positions.get(entry.name)
+        if index is None:
             yield place.describe(entry, None, entry.name)
         else:
             yield from _compare_values(entry, after[index], place.enter(index, entry.name))

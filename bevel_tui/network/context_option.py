@@ -40,7 +40,8 @@ def _split_option(option: str, network: str, names: list[str]) -> tuple[str, str
     if not separator or cluster not in names:
         if len(names) != 1:
             raise _usage_error(f"--context {option} does not match a cluster in network {network}.", names)
-        cluster, context = names[0], option
+        cluster = names[0]
+        context = option
     if not context:
         raise _usage_error(f"--context specifies cluster {cluster} without a context.", names)
     return cluster, context
@@ -72,7 +73,8 @@ def has_edits(preset: Network, deployed: Network, *, suspects_folders: bool = Fa
     deployed = resolve_defaults(deployed)
     wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)
     if not suspects_folders and (sources := platform(wanted.platform.type).sources()):
-        wanted, deployed = sources.forget_versions(wanted), sources.forget_versions(deployed)
+        wanted = sources.forget_versions(wanted)
+        deployed = sources.forget_versions(deployed)
     return wanted.model_dump() != use_access_of(preset, deployed).model_dump()
 
 

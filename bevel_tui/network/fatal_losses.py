@@ -56,7 +56,8 @@ def list_fatal_losses(services: Sequence[Service], hosts: Mapping[LedgerNode, Co
     losses = []
     for host in sorted({host for own_hosts in hosts.values() for host in own_hosts}):
         remaining = {node for node, own_hosts in hosts.items() if set(own_hosts) != {host}}
-        if stopped := tuple(service for service in working_services if not service.quorum.is_met(remaining)):
+        stopped = tuple(service for service in working_services if not service.quorum.is_met(remaining))
+        if stopped:
             losses.append(FatalLoss(host, stopped))
     return losses
 

@@ -13,7 +13,10 @@ def simplify_name(text: str) -> str:
 
 def free_name(name: str, taken: Iterable[str]) -> str:
     """The name. If it is taken, the first free one with a number."""
-    used, candidate, number = set(taken), name, 2
+    used = set(taken)
+    candidate = name
+    number = 2
     while candidate in used:
-        candidate, number = f"{name}-{number}", number + 1
+        candidate = f"{name}-{number}"
+        number = number + 1
     return candidate

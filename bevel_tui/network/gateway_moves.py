@@ -29,7 +29,8 @@ def list_gateway_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effe
     if not is_gateway_move(former, wanted):
         return
     change = ("gateway.type", former.gateway.type, wanted.gateway.type)
-    if reason := _find_obstacle(wanted):
+    reason = _find_obstacle(wanted)
+    if reason:
         yield Effect(*change, "never", "", reason, "gateway-stays", wanted.name)
         return
     reason = (
@@ -50,7 +51,8 @@ def _list_address_effects(past: PermanentFacts, wanted: Network) -> Iterator[Eff
         ]
         if not changes:
             continue
-        if reason := _find_address_in_ledger(past, former, cluster):
+        reason = _find_address_in_ledger(past, former, cluster)
+        if reason:
             yield Effect(*changes[0], "never", "", reason, "gateway-address-stays", cluster.name)
         elif former.gateway_address != cluster.gateway_address:
             reason = (

@@ -115,7 +115,8 @@ class Past(PermanentFacts):
 #: entry with the organizations whose keys exist
 CREATED_KEY = "created.json"
 #: entries with `Past.stage` and `Past.completed`. Earlier versions stored only what they had planned
-STAGE_KEY, COMPLETED_KEY = "stage", "completed.yaml"
+STAGE_KEY = "stage"
+COMPLETED_KEY = "completed.yaml"
 #: entries that format version 1 has for every platform
 _EMPTY = {"channels.json": "{}", "consenters.json": "{}", "updates.json": "[]", "validators": "0"}
 

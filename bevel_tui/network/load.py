@@ -137,7 +137,8 @@ def validate_data(data: Mapping[str, object]) -> tuple[Network | None, list[Pres
 
 def read_text(path: Path) -> str:
     """The text of a file or pipe, never of a shipped preset. Raises BevelError like `load`."""
-    file_name, path = printable(str(path), 200), _resolve_path(str(path))
+    file_name = printable(str(path), 200)
+    path = _resolve_path(str(path))
     if path.is_dir():
         raise BevelError(
             Code.PRESET_MISSING, f"{file_name} is a folder, not a file", remedy="Specify a file in that folder."
@@ -181,9 +182,11 @@ def _suggest_presets(path: Path) -> str:
         files = {file.stem: file for file in sorted(path.parent.iterdir()) if file.suffix in (".yaml", ".yml")}
     except (OSError, ValueError):
         files = {}
-    if close := spelling_suggestions.find_nearest(stem, [name for name, file in files.items() if file != path]):
+    close = spelling_suggestions.find_nearest(stem, [name for name, file in files.items() if file != path])
+    if close:
         return f"Did you mean {printable(str(files[close]), 200)}?"
-    if close := spelling_suggestions.find_nearest(stem, shipped.names()):
+    close = spelling_suggestions.find_nearest(stem, shipped.names())
+    if close:
         return f"Did you mean {close}?"
     return "Specify a preset file. To list the shipped presets: bevel-tui presets"
 
@@ -236,7 +239,8 @@ def _build_network(data: object, folder: Path | None = None) -> tuple[Network | 
 
 def _judge_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequence[ErrorDetails]:
     """Where the right type would not help, replace the error about the type by the one that would follow."""
-    retyped, locations = _thaw_value(tree.data), set()
+    retyped = _thaw_value(tree.data)
+    locations = set()
     for error in errors:
         intended = validation_messages.find_intended_value(error, tree.texts)
         path = validation_messages.path_of(error["loc"])

@@ -53,7 +53,8 @@ def list_absent_members(membership: Membership, network: Network, replaced: Coll
 
 def list_membership_effects(past: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> list[Effect]:
     """What a change of the preset does to the ledger's lists. The organizations in `replaced` get new keys."""
-    present, planned = set(list_nodes_with_keys(past)), set(list_nodes(wanted))
+    present = set(list_nodes_with_keys(past))
+    planned = set(list_nodes(wanted))
     effects: dict[tuple[str, str], Effect] = {}
     for recorded in _list_recorded(past, wanted):
         membership = _correct_by_ledger(recorded, past, wanted)
@@ -71,7 +72,8 @@ def _correct_by_ledger(recorded: Membership, past: PermanentFacts, wanted: Netwo
     listed = past.listed.members.get(recorded.list_name)
     if listed is None:
         return recorded
-    planned, present = set(list_nodes(wanted)), set(list_nodes_with_keys(past))
+    planned = set(list_nodes(wanted))
+    present = set(list_nodes_with_keys(past))
     joining = [member for member in recorded.members if member.node in planned - present]
     # If the ledger lacks some of the members that only a count can recognize, it may still have those that leave.
     candidates = sorted((*recorded.members, *recorded.removed), key=lambda member: member.node in planned)
@@ -93,7 +95,8 @@ def _identify_members(
     A node is recognized by its key. If its key cannot be read, it is recognized by the ledger's name for it. If the ledger
     has no names, it is taken for the owner of one of the remaining keys. All other keys are those of strangers.
     """
-    recorded, remaining = {member.node: member for member in candidates}, dict(listed)
+    recorded = {member.node: member for member in candidates}
+    remaining = dict(listed)
     members = []
     for node, key in node_keys.items():
         if remaining.pop(key, None) is not None:
@@ -140,7 +143,8 @@ def _count_remaining(membership: Membership, absent: Sequence[Member]) -> str:
     if total <= 1:
         return ""
     count = f"it needs {membership.needed} of the {total} {membership.role}s that the ledger lists, and {total - len(absent)} would remain"
-    if strangers := [member.release for member in absent if not member.organization]:
+    strangers = [member.release for member in absent if not member.organization]
+    if strangers:
         count += f" (bevel-tui does not count on {join_names(strangers)}, which no node of the preset owns)"
     return f"{count}; "
 

@@ -104,7 +104,8 @@ def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
             (old, (name, old) in node.opened) for name, old in sorted(node.opened | node.possible) if name == container
         ]
         changes = [(change, is_certain) for old, is_certain in earlier if (change := compare_images(old, image))]
-        if newer := [pair for pair in changes if pair[0].is_downgrade]:
+        newer = [pair for pair in changes if pair[0].is_downgrade]
+        if newer:
             yield max(newer, key=lambda pair: (bool(pair[0].conversion), pair[1]))
         elif changes and (container, image) not in node.opened:
             # the newest earlier image has made the other conversions
@@ -112,7 +113,8 @@ def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
 
 
 def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, is_certain: bool) -> Effect:
-    program, whose = change.program, _name_nodes(nodes)
+    program = change.program
+    whose = _name_nodes(nodes)
     if change.is_downgrade and change.conversion:
         doubt = ", and may be one of these" if change.is_unknown else ""
         sentence = (

@@ -114,7 +114,8 @@ def list_paused_services(services: Iterable[Service], node: LedgerNode) -> list[
 def describe_pause(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> str:
     """A clause such as "the ledger pauses while validator-1 of alpha restarts"."""
     names = list(dict.fromkeys(service.name for service in services))
-    pause, restart = ("pause" if len(names) > 1 else "pauses"), ("restart" if len(nodes) > 1 else "restarts")
+    pause = "pause" if len(names) > 1 else "pauses"
+    restart = "restart" if len(nodes) > 1 else "restarts"
     return f"{join_names(names)} {pause} while {join_names(nodes)} {restart}"
 
 
@@ -131,7 +132,8 @@ def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:
     nodes = [node for node in list_stoppable_nodes(network) if node.id in restarting]
     effects = []
     for service in list_services(network) if nodes else ():
-        if needed_nodes := [node for node in nodes if not _can_spare(service, node)]:
+        needed_nodes = [node for node in nodes if not _can_spare(service, node)]
+        if needed_nodes:
             sentence = describe_pause([service], needed_nodes)
             effects.append(
                 make_effect(PAUSES, service.name, sentence, "note" if service.kind == "access" else "warning")

@@ -29,7 +29,8 @@ def update_text(text: str, before: Network, after: Network) -> str:
     if before == after:
         return text
     yaml = YAML()
-    yaml.preserve_quotes, yaml.width = True, 1 << 16
+    yaml.preserve_quotes = True
+    yaml.width = 1 << 16
     is_list_flush = re.search(r"^( *)[\w-]+:.*\n(?:[ \t]*(?:#.*|\r)?\n)*\1- ", text, re.MULTILINE)
     yaml.indent(mapping=2, sequence=2 if is_list_flush else 4, offset=0 if is_list_flush else 2)
     yaml.explicit_start = bool(re.search(r"^---", text, re.MULTILINE))
@@ -76,7 +77,8 @@ def _has_named_entries(value: object) -> bool:
 def _update_entries(
     node: Any, before: list[Any], after: list[Any], written: Any, renamed: dict[object, object]
 ) -> None:
-    old_entries, new_names = {entry["name"]: entry for entry in before}, {entry["name"] for entry in after}
+    old_entries = {entry["name"]: entry for entry in before}
+    new_names = {entry["name"] for entry in after}
     text_entries = {entry["name"]: entry for entry in node}
     entries = []
     for index, entry in enumerate(after):
@@ -98,7 +100,8 @@ def _find_places(text: str) -> dict[int, _Place]:
     tree = read(text)
     places: dict[int, _Place] = {}
     for path, number in sorted(tree.lines.items(), key=lambda item: len(item[0])):
-        node, place = tree.data, []
+        node = tree.data
+        place = []
         for part in path:
             node = node[part]
             place.append(node.get("name", part) if isinstance(part, int) and isinstance(node, dict) else part)
@@ -109,7 +112,8 @@ def _find_places(text: str) -> dict[int, _Place]:
 
 def _take_comments(text: str) -> tuple[str, dict[_Place, list[str]]]:
     """The text without lines that are empty or only a comment, and these lines by the place of the line below them."""
-    lines, places = text.splitlines(), _find_places(text)
+    lines = text.splitlines()
+    places = _find_places(text)
     kept_lines: list[str] = []
     comments: dict[_Place, list[str]] = {}
     for index, line in enumerate([*lines, ""]):

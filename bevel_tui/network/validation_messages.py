@@ -114,7 +114,8 @@ def translate_errors(errors: Iterable[ErrorDetails], texts: Mapping[YamlPath, st
 
 def find_intended_value(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> object:
     """The refused scalar in the type that its field needs, such as "3.1" for 3.1, or 4 for "4". None if it has no such form."""
-    value, path = detail["input"], path_of(detail["loc"])
+    value = detail["input"]
+    path = path_of(detail["loc"])
     if not isinstance(value, str | int | float):
         return None
     text = value if isinstance(value, str) else texts.get(path) or format_value(value)
@@ -188,7 +189,8 @@ def path_of(loc: tuple[int | str, ...]) -> YamlPath:
 
 
 def _translate_error(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> PresetProblem:
-    path, kind = path_of(detail["loc"]), detail["type"]
+    path = path_of(detail["loc"])
+    kind = detail["type"]
     advice = _advise_spelling(detail["input"], find_intended_value(detail, texts))
     if path in texts and isinstance(detail["input"], int | float):
         detail = {**detail, "input": _NumberAsWritten(texts[path])}
@@ -217,11 +219,13 @@ def _describe_field(path: YamlPath) -> str:
 
 
 def _explain_unknown_key(path: YamlPath, detail: ErrorDetails) -> PresetProblem:
-    parents, key = schema.at(path[:-1]), str(path[-1])
+    parents = schema.at(path[:-1])
+    key = str(path[-1])
     if path[:-1] in TAGGED:  # only the branch that was chosen
         tag = str(detail["loc"][len(path) - 1])
         branches = {parent.text("properties", "type", "const"): parent for parent in parents}
-        if owners := [name for name, branch in branches.items() if key in branch.part("properties")]:
+        owners = [name for name, branch in branches.items() if key in branch.part("properties")]
+        if owners:
             return error("unknown-key", path, f"`{key}` is a setting of {', '.join(owners)}, not of {tag}")
         parents = [branches[tag]]
     known_keys = dict.fromkeys(name for parent in parents for name in parent.part("properties"))
@@ -287,7 +291,9 @@ def _describe_type(value: object) -> str:
 
 
 def _explain_invalid_value(path: YamlPath, detail: ErrorDetails) -> str:
-    kind, value, context = detail["type"], detail["input"], detail.get("ctx", {})
+    kind = detail["type"]
+    value = detail["input"]
+    context = detail.get("ctx", {})
     if kind in _TYPES:
         return f"must be {_TYPES[kind]}, not {_describe_type(value)}"
     if kind in _BOUNDS:

@@ -57,11 +57,13 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
     """
     network = resolve_network(network, past)
     if past is not None:
-        applied, founding = resolve_exposure(past.applied, past), resolve_exposure(past.founding, past)
+        applied = resolve_exposure(past.applied, past)
+        founding = resolve_exposure(past.founding, past)
         past = replace(past, applied=applied, founding=founding)
     notes = _check_rules(network)
     record = platform(network.platform.type)
-    placed_network, network = network, without_placement(network)
+    placed_network = network
+    network = without_placement(network)
     with_leaving = placed_network if past is None else past.add_leaving(placed_network)
     if past is None:
         declared = list(record.planner().steps(network))

@@ -88,7 +88,8 @@ def _find_module(chart: str, origin: ChartOrigin) -> ReleasePlanner | GatewayMod
 @cache
 def find_behaviour(chart: str) -> ChartBehaviour | None:
     """Return the pod behaviour of one chart, or None if no platform or gateway describes it."""
-    if behaviour := policy_chart.behaviours.get(chart) or route_chart.behaviours.get(chart):
+    behaviour = policy_chart.behaviours.get(chart) or route_chart.behaviours.get(chart)
+    if behaviour:
         return behaviour
     try:
         return _find_module(chart, "own").behaviours[chart]

@@ -82,7 +82,8 @@ def take_back_corrections(step: ReleaseStep, stored: Revisions) -> ReleaseStep:
     missing = [change for change in step.corrections if change.correction.name not in stored]
     if not missing:
         return step
-    values, patches = step.values, step.patches
+    values = step.values
+    patches = step.patches
     for change in reversed(missing):
         values = _take_back(values, change.values_before, change.values_after)
         patches = tuple(name for name in patches if name not in change.added_patches)

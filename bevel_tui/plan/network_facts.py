@@ -172,7 +172,8 @@ def _summarize_step(step: Step, passwords: Mapping[str, str]) -> SnapshotStep | 
     """`passwords` are the Secrets that protect keys, by step."""
     renders: tuple[str, ...] = ()
     produces: tuple[str, ...] = ()
-    cluster, release = step.cluster, None
+    cluster = step.cluster
+    release = None
     if isinstance(step, ReleaseStep):
         release = step.release
         renders, produces = _list_release_objects(step, passwords)
@@ -181,7 +182,8 @@ def _summarize_step(step: Step, passwords: Mapping[str, str]) -> SnapshotStep | 
     elif isinstance(step, NamespaceStep):
         renders = (object_key("Namespace", None, str(step.namespace)),)
     elif isinstance(step, HandoffStep) and step.target_object is not None:
-        cluster, produces = step.target_cluster, (_make_key(step.target_object),)
+        cluster = step.target_cluster
+        produces = (_make_key(step.target_object),)
     elif not isinstance(step, HandoffStep):
         return None
     corrections = list_missing_corrections(step, {}) if isinstance(step, ReleaseStep) and step.managed else ()

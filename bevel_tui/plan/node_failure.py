@@ -21,7 +21,8 @@ SECOND_SERVER = Correction("second-chaincode-server", "A chaincode stops with th
 
 #: the label with the release of a chaincode server, whose pods stand in only for each other
 SERVER_LABEL = "bevel-tui.dev/server"
-_HOST, _ZONE = "kubernetes.io/hostname", "topology.kubernetes.io/zone"
+_HOST = "kubernetes.io/hostname"
+_ZONE = "topology.kubernetes.io/zone"
 
 
 def spread_pods(step: ReleaseStep, role: Role, *, is_voter: bool) -> ReleaseStep:
@@ -38,7 +39,8 @@ def spread_pods(step: ReleaseStep, role: Role, *, is_voter: bool) -> ReleaseStep
     constraint = {**selector, "maxSkew": 1, "topologyKey": _HOST, "whenUnsatisfiable": "ScheduleAnyway"}
 
     def change_rule(rule: JsonView) -> dict[str, object]:
-        node_labels, spec = {**rule.mapping("node", "labels"), **labels}, rule.part("spec")
+        node_labels = {**rule.mapping("node", "labels"), **labels}
+        spec = rule.part("spec")
         return {
             **rule,
             "node": {"labels": node_labels, "spec": {"topologySpreadConstraints": [constraint]}},

@@ -74,7 +74,8 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
     if not network.has_current_defaults and not has_settings:
         return list(steps)
     roles = find_roles(network)
-    list_rules, find_settings = cache(partial(_list_rules, network)), cache(network.pod_settings)
+    list_rules = cache(partial(_list_rules, network))
+    find_settings = cache(network.pod_settings)
     list_stated_rules = cache(partial(_list_rules, network.model_copy(update={"defaults": BEVEL_DEFAULTS})))
     pull_secrets: dict[str, SecretStep] = {}
 
@@ -169,7 +170,8 @@ def _add_rules(step: ReleaseStep, rules: list[Rule]) -> ReleaseStep:
 
 def _plan_pull_secret(network: Network, step: ReleaseStep, rules: list[Rule]) -> SecretStep | None:
     """The registry's pull secret for the namespace of a gateway, if its pods use it."""
-    login, name = build_registry_login(network), network.registry.pull_secret if network.registry else ""
+    login = build_registry_login(network)
+    name = network.registry.pull_secret if network.registry else ""
     if not login or all(rule.get("pullSecret") != name for rule in rules):
         return None
     return replace(plan_secret_beside(step, name), secret_type="kubernetes.io/dockerconfigjson", data=login)  # noqa: S106 - a type
@@ -321,7 +323,8 @@ def _add_stated_values(step: ReleaseStep, role: str, values: Mapping[str, object
     """
     if not values:
         return step
-    if conflicts := list(_find_conflicts(step.values, values)):
+    conflicts = list(_find_conflicts(step.values, values))
+    if conflicts:
         raise BevelError(
             Code.PRESET_INVALID,
             f"The values for the role {role} override values that bevel-tui relies on.",

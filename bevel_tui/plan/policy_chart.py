@@ -27,7 +27,8 @@ from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.pods import ServiceMesh
 from bevel_tui.records.steps import AddressStep, Endpoint, ReleaseStep, Step
 
-NAME, VERSION = "ledger-policies", "1.0.0"
+NAME = "ledger-policies"
+VERSION = "1.0.0"
 behaviours = {NAME: describe_pods(VERSION)}
 
 _MORE_BUDGETS = Correction(
@@ -52,7 +53,8 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
     if platform(network.platform.type).has_own_routes(network.gateway.type):
         gateways = {}  # its rule comes and goes with its routes
     for organization in network.organizations:
-        cluster, releases = organization.cluster, select_releases(steps, organization.name)
+        cluster = organization.cluster
+        releases = select_releases(steps, organization.name)
         values: dict[str, object] = {}
         budgets = {}
         if is_enabled(network, cluster, "network_policy"):
@@ -80,7 +82,8 @@ def _list_budgets(releases: Sequence[ReleaseStep], roles: Mapping[str, str]) -> 
     """The budgets besides that of the voters, by name. An organization's only peer or member has none."""
     budgets: dict[str, Object] = {}
     for role in ("peer", "member"):
-        if (count := sum(roles.get(step.id) == role for step in releases)) > 1:
+        count = sum(roles.get(step.id) == role for step in releases)
+        if count > 1:
             budgets[f"{role}s"] = {"minAvailable": count - 1, "selector": {"matchLabels": {NODE_ROLE: role}}}
     for step in releases:
         if roles.get(step.id) == "chaincode" and list_rendered(step, "Deployment"):
@@ -130,7 +133,8 @@ def _list_ingress_rules(
         probe_pods = {"podSelector": {"matchLabels": {_NETWORK_LABEL: network.name}}}
         yield {"from": [{**_select_namespaces([namespace_of(network, probe_host)]), **probe_pods}]}
 
-    if endpoints := [endpoint for step in releases for endpoint in step.endpoints]:
+    endpoints = [endpoint for step in releases for endpoint in step.endpoints]
+    if endpoints:
         yield _build_client_rule(network, neighbours, endpoints, gateway_namespace)
     for step in releases:
         if step.release == monitoring_chart.RELEASE:  # the preset does not say where Prometheus runs
@@ -189,7 +193,8 @@ def _find_mesh(network: Network, cluster: str) -> ServiceMesh | None:
 def _list_client_ports(network: Network, cluster: str, endpoints: Sequence[Endpoint]) -> list[Object]:
     """The TCP ports of the endpoints, and the tunnel of the mesh that the preset allows."""
     numbers = set(map(_read_port, endpoints))
-    if mesh := _find_mesh(network, cluster):
+    mesh = _find_mesh(network, cluster)
+    if mesh:
         numbers.add(_TUNNEL_PORTS[mesh])
     return _list_ports(numbers)
 
@@ -214,7 +219,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     if "ingress" in step.values:
         objects.append(build_network_policy(metadata, step.values["ingress"]))
     budgets = {f"{NAME}-{name}": budget for name, budget in sorted(step.values.get("budgets", {}).items())}
-    if voters := step.values.get("budget"):
+    voters = step.values.get("budget")
+    if voters:
         selector = {"matchLabels": {NODE_ROLE: voters["role"]}}
         budgets = {NAME: {"selector": selector, "minAvailable": voters["minAvailable"]}, **budgets}
     for name, budget in budgets.items():

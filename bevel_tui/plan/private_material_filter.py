@@ -140,7 +140,8 @@ def _reduce_source(step: HandoffStep, source: KubeObject) -> tuple[KubeObject, t
 
     Raises BevelError(STEP_FAILED) if the value is not a JSON object or lacks one of the fields.
     """
-    key, encoded = str(step.key), source.kind == "Secret"
+    key = str(step.key)
+    encoded = source.kind == "Secret"
     value = source.data.get(key)
     if value is None:
         return source, ()
@@ -148,7 +149,8 @@ def _reduce_source(step: HandoffStep, source: KubeObject) -> tuple[KubeObject, t
         leaves = dict(_list_leaves(json.loads(base64.b64decode(value) if encoded else value)))
     except ValueError:
         leaves = {}
-    if lacking := [field for field in step.keep_fields if field not in leaves]:
+    lacking = [field for field in step.keep_fields if field not in leaves]
+    if lacking:
         raise _lack_error(step, f"Key {key} of {_name_source(step)} is missing {' and '.join(lacking)}")
     reduced: dict[str, Any] = {}
     for field in step.keep_fields:
@@ -185,7 +187,8 @@ def _extract_member(step: HandoffStep, content: bytes) -> bytes:
 
 
 def _refuse_private(step: HandoffStep, key: str, content: bytes) -> None:
-    if private_kind := looks_private(content):
+    private_kind = looks_private(content)
+    if private_kind:
         raise _transfer_error(step, key, f"it looks like {private_kind}")
 
 

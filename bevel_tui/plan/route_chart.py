@@ -26,7 +26,8 @@ from bevel_tui.records.objects import Object
 from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step
 
-NAME, VERSION = "ledger-routes", "1.0.0"
+NAME = "ledger-routes"
+VERSION = "1.0.0"
 behaviours = {NAME: describe_pods(VERSION)}
 #: [cilium: operator/pkg/model/ingestion/gateway.go, toTLSRoutes; issues 45050 and 45925]
 _LISTENER_NAMES = Correction(
@@ -146,7 +147,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     objects: list[Object] = []
     for need in list_needs(step):
         route, *others = load_route_writer(step.values["type"]).build_route(need, step.values["gateway"])
-        if listener := step.values.get("listeners", {}).get(need.name):
+        listener = step.values.get("listeners", {}).get(need.name)
+        if listener:
             route["spec"]["parentRefs"][0]["sectionName"] = listener
         objects += [route, *others]
     if "ingress" in step.values:

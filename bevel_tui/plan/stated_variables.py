@@ -29,7 +29,8 @@ def add_stated_variables(network: Network, steps: Iterable[Step]) -> list[Step]:
     """Return the steps with their variables and Secrets. Raises BevelError(PRESET_INVALID) if one overrides a planned one."""
     roles = find_roles(network)
     for cluster in network.clusters:
-        roles[gateway_ready_id(cluster.name)], roles[external_dns_id(cluster.name)] = "gateway", "external-dns"
+        roles[gateway_ready_id(cluster.name)] = "gateway"
+        roles[external_dns_id(cluster.name)] = "external-dns"
     changed_steps: list[Step] = []
     for step in steps:
         if isinstance(step, ReleaseStep) and step.id in roles:
@@ -51,12 +52,14 @@ def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step
     for_manager = read_stated_variables(network, step.cluster, "transaction-manager") if role == "member" else {}
     if not for_node and not for_manager:
         return [step]
-    objects, secret_name = tuple(map(Workload, manifests(step))), f"{step.release}-env"
+    objects = tuple(map(Workload, manifests(step)))
+    secret_name = f"{step.release}-env"
     variables = dict(read_policy(step.values).get("variables", {}))
     secrets: dict[str, SecretValue] = {}
     for workload, container in _list_main_containers(objects):
         is_manager = role == "member" and workload.startswith(MANAGER_PREFIX)
-        stated, name = for_manager if is_manager else for_node, container.name
+        stated = for_manager if is_manager else for_node
+        name = container.name
         _refuse_planned(step, stated, container, objects)
         for variable, value in sorted(stated.items()):
             if isinstance(value, SecretRef):
@@ -92,7 +95,8 @@ def _refuse_planned(step: ReleaseStep, stated: Stated, container: ContainerSpec,
     for obj in objects:
         if obj.kind == "ConfigMap" and obj.name in sources:
             planned.update(obj.data)
-    if conflicts := sorted(planned.intersection(stated)):
+    conflicts = sorted(planned.intersection(stated))
+    if conflicts:
         raise BevelError(
             Code.PRESET_INVALID,
             "The preset's `env` overrides variables that bevel-tui relies on.",

@@ -47,9 +47,11 @@ def map_needs(steps: Iterable[Step]) -> Needs:
 
 def add_needed_ids(needs: Mapping[str, Iterable[str]], ids: Iterable[str]) -> set[str]:
     """Return the ids with those of all steps that they need, also indirectly."""
-    needed_ids, open_ids = set(), list(ids)
+    needed_ids = set()
+    open_ids = list(ids)
     while open_ids:
-        if (step_id := open_ids.pop()) not in needed_ids:
+        step_id = open_ids.pop()
+        if step_id not in needed_ids:
             needed_ids.add(step_id)
             open_ids += needs.get(step_id, ())
     return needed_ids

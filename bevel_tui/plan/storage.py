@@ -48,7 +48,8 @@ def _set_class(network: Network, step: ReleaseStep) -> ReleaseStep:
     cluster = network.cluster(step.cluster)
     if not uses_cluster_class(network, cluster):
         return step
-    values, alias = dict(step.values), platform(network.platform.type).storage_alias
+    values = dict(step.values)
+    alias = platform(network.platform.type).storage_alias
     if alias in values:
         values[alias] = {key: setting for key, setting in values[alias].items() if key not in _CLASS_SETTINGS}
     if cluster.storage.class_name is not None:

@@ -34,7 +34,8 @@ from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 #: `Effect.code` of all effects in this module
 UNAPPLIED = "change-not-applied"
 
-_CA_ADMIN, _USERS = f"organizations.{NODES}.ca_admin", f"organizations.{NODES}.users"
+_CA_ADMIN = f"organizations.{NODES}.ca_admin"
+_USERS = f"organizations.{NODES}.users"
 #: `ChangedField.key` -> what stays. [fabric-ca-server, fabric-catools, bevel-vault-mgmt, the hooks of besu-node]
 READ_ONCE = {
     "organizations.subject": "the certificates of {organizations} keep their subject",
@@ -84,7 +85,8 @@ def _compare_plans(
 ) -> Iterator[Effect]:
     if not changes:
         return
-    former_steps, steps = _plan_steps(planner, past, past.deployed), _plan_steps(planner, past, wanted)
+    former_steps = _plan_steps(planner, past, past.deployed)
+    steps = _plan_steps(planner, past, wanted)
     if former_steps is None or steps is None:
         return
     running = _select_running(steps, former_steps, moved)
@@ -116,14 +118,16 @@ def _is_read_once(change: ChangedField) -> bool:
 
 
 def _judge_read_once(change: ChangedField, reached: Iterable[Step]) -> Iterator[Effect]:
-    if keeping := _list_organizations(step for step in reached if _reads_once(step, change)):
+    keeping = _list_organizations(step for step in reached if _reads_once(step, change))
+    if keeping:
         reason = READ_ONCE[change.key].format(organizations=keeping, before=_describe(change.before))
         yield _make_effect(change, reason, "risk")
 
 
 def _judge_ignored(change: ChangedField, reached: Sequence[Step], undone: Steps) -> Iterator[Effect]:
     applying = {step.organization for step in reached if not _ignores(undone[step.id], step)}
-    if keeping := _list_organizations(step for step in reached if step.organization not in applying):
+    keeping = _list_organizations(step for step in reached if step.organization not in applying)
+    if keeping:
         reason = f"the running releases of {keeping} keep their values; only new releases get the new value"
         yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
@@ -192,7 +196,8 @@ def _keep_ports(past: PermanentFacts, wanted: Network, change: ChangedField) -> 
         given_up = set(p2p_range(past.deployed)) - set(p2p_range(wanted))
         kept = [port for port in ports.values() if port in given_up]
     else:
-        given, given_before = given_ports(wanted), given_ports(past.deployed)
+        given = given_ports(wanted)
+        given_before = given_ports(past.deployed)
         kept = [port for node, port in ports.items() if given.get(node) not in (None, port, given_before.get(node))]
     listed = ", ".join(map(str, sorted(set(kept))))
     return f"running nodes keep the ports that their peers have stored: {listed}" if kept else None
@@ -216,7 +221,8 @@ _OVERRULED: dict[str, Callable[[PermanentFacts, Network, ChangedField], str | No
 
 
 def _make_effect(change: ChangedField, reason: str, kind: Kind) -> Effect:
-    before, after = _describe(change.before), _describe(change.after)
+    before = _describe(change.before)
+    after = _describe(change.after)
     consent = change.name if kind == "risk" else ""
     return Effect(format_path(change.path), before, after, kind, consent, reason, UNAPPLIED, change.name)
 

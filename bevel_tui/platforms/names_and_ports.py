@@ -40,7 +40,8 @@ def p2p_ports(network: Network) -> PortMap:
     ports: PortMap = {}
     counts = naming_of(network).ports_per_chart
     for organization, release in sorted(nodes(network), key=lambda item: item[1].role == "ipfs"):
-        if not (count := counts.get(release.chart, 0)):
+        count = counts.get(release.chart, 0)
+        if not count:
             continue
         node = (organization.cluster, namespace_of(network, organization), release.name)
         if node in preserved_ports:
@@ -69,7 +70,8 @@ def p2p_needed(network: Network) -> dict[str, int]:
     needed: dict[str, int] = {}
     counts = naming_of(network).ports_per_chart
     for organization, release in nodes(network):
-        if count := counts.get(release.chart, 0):
+        count = counts.get(release.chart, 0)
+        if count:
             needed[organization.cluster] = needed.get(organization.cluster, 0) + count
     return needed
 

@@ -92,7 +92,8 @@ class NetworkPlanner(ABC):
 
     def start_step(self, organization: Organization, release: NamedRelease, **fields: Any) -> ReleaseStep:
         """The step of a release with these further fields. Pass the result to `finish_step`."""
-        place, version = place_release(self.network, organization, release.name), self.behaviours[release.chart].version
+        place = place_release(self.network, organization, release.name)
+        version = self.behaviours[release.chart].version
         return ReleaseStep(**place, chart=release.chart, chart_version=version, **fields)
 
     def finish_step(self, step: ReleaseStep) -> ReleaseStep:
@@ -112,7 +113,8 @@ class NetworkPlanner(ABC):
 
         `backend` is a Service and its port. `published` is the host and port outside the cluster, if there is one.
         """
-        service, inner_port = f"{backend[0]}.{namespace_of(self.network, organization)}", backend[1]
+        service = f"{backend[0]}.{namespace_of(self.network, organization)}"
+        inner_port = backend[1]
         host, port = published or (f"{service}.{choose_service_suffix(self.network)}", inner_port)
         return Endpoint(
             id=f"{self.id(organization, release)}/{what}",

@@ -176,7 +176,8 @@ class _ClusterChecks:
 
     async def _check_path(self, endpoint: Endpoint) -> tuple[CheckOutcome, CheckOutcome | None]:
         """The endpoint's addresses or the first broken edge before them, and the object that differs from the plan."""
-        host, port = endpoint.host, endpoint.port
+        host = endpoint.host
+        port = endpoint.port
         if self.foreign:
             return await self._check_foreign_name(endpoint), None
         if endpoint.node_port:
@@ -341,8 +342,11 @@ class _ClusterChecks:
         self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]]
     ) -> CheckOutcome:
         loop = asyncio.get_running_loop()
-        began, tries, pause = loop.time(), 0, 0.5
-        last_verdict, since = "", began
+        began = loop.time()
+        tries = 0
+        pause = 0.5
+        last_verdict = ""
+        since = began
         while True:
             tries += 1
             # connections acquire `Target.sockets` themselves, so a check that waits for a block holds none
@@ -353,7 +357,8 @@ class _ClusterChecks:
             current_verdict = f"{verdict.code} {_NUMBERS.sub('', verdict.words)}"
             is_news = current_verdict != last_verdict
             if is_news:
-                last_verdict, since = current_verdict, loop.time()
+                last_verdict = current_verdict
+                since = loop.time()
             is_last = _is_settled(check, verdict, loop.time() - since) or loop.time() + pause > self.deadline
             if self.report_retry is not None and is_news and not (is_last and tries == 1):
                 self.report_retry(self._make_result(check, target, verdict), max(0.0, self.deadline - loop.time()))
@@ -410,7 +415,8 @@ class _ClusterChecks:
 
     async def _check_node_address(self, endpoint: Endpoint) -> CheckOutcome:
         """Whether an address in the ledger still belongs to one of the cluster's nodes."""
-        host, evidence = endpoint.host, (f"nodes: {' '.join(self.names.addresses) or 'no read permission'}",)
+        host = endpoint.host
+        evidence = (f"nodes: {' '.join(self.names.addresses) or 'no read permission'}",)
         if normalize_address(host) in normalize_addresses(self.names.addresses):
             return CheckOutcome("ok", f"{host} is a node's address", evidence, addresses=(host,))
         summary = f"{host} is not a node's address ({' '.join(self.names.addresses)})"
@@ -422,7 +428,8 @@ class _ClusterChecks:
         if endpoint.trust is not None and endpoint.id not in self.trust:
             ref, key = endpoint.trust
             summary = f"the CA certificate used for verification could not be read ({ref.kind} {ref.name}, key {key})"
-            remedy, command = self.remedies.probe("trust", endpoint), self.remedies.command("trust", endpoint)
+            remedy = self.remedies.probe("trust", endpoint)
+            command = self.remedies.command("trust", endpoint)
             return CheckOutcome("failed", summary, (), remedy, code="tls-trust", command=command)
         alpn = self.probes[endpoint.probe].alpn
         return await self._run_probe("tls-handshake", endpoint, tls.tls(target, self._trust(endpoint), alpn=alpn))
@@ -438,7 +445,8 @@ class _ClusterChecks:
             result = await probe
         except ProbeError as error:
             remedy = self.remedies.probe(error.kind, endpoint, is_host_rejected=error.is_host_rejected)
-            code, command = f"{check.partition('-')[0]}-{error.kind}", self.remedies.command(error.kind, endpoint)
+            code = f"{check.partition('-')[0]}-{error.kind}"
+            command = self.remedies.command(error.kind, endpoint)
             return CheckOutcome("failed", error.words, error.evidence, remedy, error.phases, code=code, command=command)
         status: CheckStatus = "warning" if result.warning else "ok"
         return CheckOutcome(

@@ -29,7 +29,8 @@ def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckR
     summary = f"all {len(answers)} nodes have the same ledger"
     for fact, label, code in _COMPARED:
         usual, odd = _find_minority(answers, fact)
-        if own_odd := next((answer for answer in odd if answer.cluster == cluster), None):
+        own_odd = next((answer for answer in odd if answer.cluster == cluster), None)
+        if own_odd:
             summary = (
                 f"different ledger: {own_odd.target} has {label} {own_odd.facts[fact]}, but most nodes have {usual}"
             )

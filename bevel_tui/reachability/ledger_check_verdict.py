@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterable, Sequence
 from bevel_tui.reachability.ledger_questions import PRIVATE_TRANSACTION, TRANSACTION
 from bevel_tui.records.checks import CheckResult
 
-WORKS, _NOT_EVERYWHERE = "ledger-works", "ledger-not-everywhere"
+WORKS = "ledger-works"
+_NOT_EVERYWHERE = "ledger-not-everywhere"
 #: what a platform says of results that are all well, as parts of a sentence
 Words = Callable[[Iterable[CheckResult]], Iterable[str]]
 #: what explains the others comes first; codes that are not here come last
@@ -43,7 +44,8 @@ def summarize_proof(results: Iterable[CheckResult], cluster: str, network: str, 
         return None
     blank = CheckResult(id=WORKS, cluster=cluster, target=network, status="ok", summary="")
     nodes = [result for result in ledger if result.id == "protocol"]
-    if problems := sorted(filter(_is_problem, ledger), key=_rank_cause):
+    problems = sorted(filter(_is_problem, ledger), key=_rank_cause)
+    if problems:
         return blank.model_copy(update=_describe_problems(problems, nodes))
     proofs = [*_list_transactions(ledger, "ok"), *common(ledger)]
     return blank.model_copy(update=_describe_proofs(proofs, _list_transactions(ledger, "skipped"), nodes))

@@ -14,7 +14,8 @@ from bevel_tui.reachability.ledger_questions import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import LedgerFigures
 
-_CHANNELS, _BLOCKS = "ledger-channels", "ledger-blocks"
+_CHANNELS = "ledger-channels"
+_BLOCKS = "ledger-blocks"
 #: problems with which a ledger still works
 _WARNINGS = frozenset({"ledger-behind", "ledger-missing-peers", "ledger-stopped-consenter"})
 _PEER_BEHIND = (
@@ -74,7 +75,8 @@ def is_synchronized(results: Sequence[CheckResult]) -> bool:
 
 def _report_problems(channel: ChannelHealth) -> Iterator[CheckResult]:
     for peer in channel.peers:
-        if fork := channel.find_fork(peer):
+        fork = channel.find_fork(peer)
+        if fork:
             number, usual_hash = fork
             summary = f"its block {number} does not match the block on most other nodes"
             evidence = (f"its block {number}: {peer.hashes[number]}", f"most nodes: {usual_hash}")
@@ -85,13 +87,15 @@ def _report_problems(channel: ChannelHealth) -> Iterator[CheckResult]:
             summary = f"it is not connected to all peers of its organization in channel {channel.name}, so it can miss private data"
             counts = (f"{other.node} knows {_count_peers(other.peers or 0)}" for other in siblings)
             yield _report_at(peer, "ledger-missing-peers", summary, counts, _MISSING_PEERS)
-    if code := channel.find_voter_problem():
+    code = channel.find_voter_problem()
+    if code:
         yield _report_voters(channel, code)
 
 
 def _report_lag(node: LedgerFigures, front: LedgerFigures) -> CheckResult:
     if node.channel:
-        own, most = _count_blocks(node), _count_blocks(front)
+        own = _count_blocks(node)
+        most = _count_blocks(front)
         summary = f"it is behind in channel {node.channel}: it has {own} blocks, but {front.node} has {most}"
         return _report_at(node, "ledger-behind", summary, [f"{front.node}: {most} blocks"], _PEER_BEHIND)
     summary = f"it is behind: its latest block is {node.height}, but {front.node} is at block {front.height}"
@@ -130,14 +134,16 @@ def _report_at(node: LedgerFigures, code: str, summary: str, evidence: Iterable[
 
 def _confirm_channels(channels: Sequence[ChannelHealth], cluster: str) -> CheckResult:
     summary = "every channel has a leader, and all its peers have the same blocks"
-    target, evidence = f"the channels of {cluster}", tuple(map(_describe_channel, channels))
+    target = f"the channels of {cluster}"
+    evidence = tuple(map(_describe_channel, channels))
     return CheckResult(id=_CHANNELS, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)
 
 
 def _confirm_blocks(nodes: Sequence[LedgerFigures], cluster: str) -> list[CheckResult]:
     if len(nodes) < 2:
         return []
-    number, target = min(node.height or 0 for node in nodes), f"the nodes of {cluster}"
+    number = min(node.height or 0 for node in nodes)
+    target = f"the nodes of {cluster}"
     summary = f"the nodes in {cluster} have the same blocks as all other nodes, at least up to block {number}"
     evidence = tuple(f"{node.node}: latest block {node.height}" for node in nodes if node.cluster == cluster)
     return [CheckResult(id=_BLOCKS, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)]
@@ -145,13 +151,15 @@ def _confirm_blocks(nodes: Sequence[LedgerFigures], cluster: str) -> list[CheckR
 
 def describe_channels(results: Iterable[CheckResult]) -> Iterator[str]:
     """The state of each channel at the peers that report it, for the line about the ledger. Empty if none does."""
-    if channels := [channel for channel in _judge_answers(results) if channel.peers]:
+    channels = [channel for channel in _judge_answers(results) if channel.peers]
+    if channels:
         yield "; ".join(f"channel {_describe_channel(channel)}" for channel in channels)
 
 
 def _describe_channel(channel: ChannelHealth) -> str:
     text = f"{channel.name}: no blocks"
-    if lengths := sorted(map(_count_blocks, channel.peers)):
+    lengths = sorted(map(_count_blocks, channel.peers))
+    if lengths:
         span = " to ".join(map(str, dict.fromkeys((lengths[0], lengths[-1]))))
         text = f"{channel.name}: {span} blocks at {_count_peers(len(lengths))}"
     active, size = channel.count_voters()

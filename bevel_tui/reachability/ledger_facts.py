@@ -13,11 +13,17 @@ from bevel_tui.records.snapshot import LedgerFigures
 #: a reading whose node the caller knows
 UNNAMED = LedgerFigures("", "", "")
 #: facts: "channel:length" of a peer, read twice, and the times of these readings on this machine's clock
-_FIRST, _LAST, _FIRST_AT, _LAST_AT = "first-heights", "last-heights", "first-read-at", "last-read-at"
+_FIRST = "first-heights"
+_LAST = "last-heights"
+_FIRST_AT = "first-read-at"
+_LAST_AT = "last-read-at"
 #: facts: "channel:number" of the other peers that a peer knows, and "channel:leader/active/all" of an orderer
-_KNOWN_PEERS, _CONSENTERS = "known-peers", "consenters"
+_KNOWN_PEERS = "known-peers"
+_CONSENTERS = "consenters"
 #: facts of a chain without channels: "number:hash" of recent blocks, and seconds since the newest one and between two
-_RECENT, _AGE, _INTERVAL = "blocks", "newest-age", "longest-interval"
+_RECENT = "blocks"
+_AGE = "newest-age"
+_INTERVAL = "longest-interval"
 #: the fact that the newest block does not list the node's key among its validators
 _UNLISTED = "unlisted"
 
@@ -37,13 +43,15 @@ def make_figures(
 
 def write_channel_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFigures]) -> dict[str, str]:
     """The facts for two readings of a node. Those of a voter have no heights."""
-    if voting := [one for one in last if one.voters is not None]:
+    voting = [one for one in last if one.voters is not None]
+    if voting:
         return {_CONSENTERS: " ".join(f"{f.channel}:{f.is_leader:d}/{f.active_voters}/{f.voters}" for f in voting)}
     if not (first and last):
         return {}
     facts = {_FIRST: _write_lengths(first), _FIRST_AT: f"{first[0].asked:.1f}"}
     facts |= {_LAST: _write_lengths(last), _LAST_AT: f"{last[0].asked:.1f}"}
-    if known_peers := " ".join(f"{one.channel}:{one.peers}" for one in last if one.peers is not None):
+    known_peers = " ".join(f"{one.channel}:{one.peers}" for one in last if one.peers is not None)
+    if known_peers:
         facts[_KNOWN_PEERS] = known_peers
     return facts
 

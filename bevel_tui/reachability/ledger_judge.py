@@ -19,7 +19,8 @@ LATENESS = 10.0
 #: seconds within which a peer gets a block that others have. A full block can take two
 STUCK = 3.0
 #: gaps that need less time to count, and none at all
-_WIDE, _HUGE = 3, 50
+_WIDE = 3
+_HUGE = 50
 #: seconds within which two readings count as simultaneous
 _TOGETHER = 1.0
 
@@ -135,7 +136,8 @@ def _count_gap(node: LedgerFigures, other: LedgerFigures) -> int:
 
 
 def _is_overdue(node: LedgerFigures, other: LedgerFigures, pause: float) -> bool:
-    if not (gap := _count_gap(node, other)):
+    gap = _count_gap(node, other)
+    if not gap:
         return False
     if node.block_age is not None and other.block_age is not None:
         return node.block_age - other.block_age > pause + LATENESS and (gap >= _WIDE or node.peers == 0)

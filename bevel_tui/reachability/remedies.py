@@ -18,7 +18,8 @@ NO_AUTHORITY_REMEDY = (
 
 
 def _advise_forwarding(gateway: AddressStep, port: int) -> str:
-    if node_port := gateway.node_ports.get(port):
+    node_port = gateway.node_ports.get(port)
+    if node_port:
         return f"Check that {gateway.public_address} forwards port {port} to port {node_port} of {gateway.forwarding_targets}"
     return f"Check that {gateway.public_address} forwards port {port} to the address of the gateway's Service"
 

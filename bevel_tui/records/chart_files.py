@@ -94,7 +94,8 @@ def read_archive(data: bytes) -> Tree:
                 size += member.size
                 if size > MAX_BYTES:
                     raise ValueError(f"it contains more than {MAX_BYTES >> 20} MiB")
-                if (source := tar.extractfile(member)) is not None:
+                source = tar.extractfile(member)
+                if source is not None:
                     tree["/".join(path.parts[1:])] = source.read()
     except (tarfile.TarError, OSError, EOFError, zlib.error) as error:
         raise ValueError(f"it is not a gzipped tar archive ({error})") from None
@@ -176,7 +177,8 @@ def replace_in_templates(tree: Tree, pattern: str, new: str, *, what: str, times
     """The chart with `pattern` (multi-line) replaced in its templates. Raises UnexpectedError unless it matches
     exactly `times` times."""
     expression = re.compile(pattern, re.MULTILINE)
-    patched, matches = dict(tree), 0
+    patched = dict(tree)
+    matches = 0
     for path, text in templates(tree).items():
         changed_text, count = expression.subn(new, text)
         if count:

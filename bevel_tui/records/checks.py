@@ -50,7 +50,8 @@ class CheckResult(BaseModel):
 #: the pod found for DNS, TCP and TLS. ``ok`` is a success, ``-`` was not tested, any other word names a failure
 HOST_FACT = "host "
 #: facts of `lb-address`: the user's router is in front of the gateway; the type that its Service should have, if not LoadBalancer
-FORWARDED_FACT, SERVICE_TYPE_FACT = "forwarded", "service-type"
+FORWARDED_FACT = "forwarded"
+SERVICE_TYPE_FACT = "service-type"
 _DEFAULT_PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
 
 

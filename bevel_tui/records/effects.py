@@ -28,7 +28,9 @@ CONTRACT = "contract/"
 #: the beginning of the names that overrule the record of one channel
 CHANNEL = "channel/"
 #: the beginnings of the names that revoke; the organization follows, and then a name or a serial number
-USER, IDENTITY, CERTIFICATE = "user/", "identity/", "certificate/"
+USER = "user/"
+IDENTITY = "identity/"
+CERTIFICATE = "certificate/"
 #: `Effect.code`: a certificate gives a user rights that the preset does not
 USER_STAYS = "user-stays-valid"
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset

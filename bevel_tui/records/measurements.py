@@ -14,7 +14,8 @@ _STRICT = ConfigDict(extra="forbid")
 #: seconds after which a kubelet, which renews its Lease every 10 s, has missed a heartbeat even on a slow network
 _HEARTBEAT_TIMEOUT = 20.0
 #: a database cannot write its next file with less than this many bytes, or this share of a small volume
-_MINIMUM_FREE_BYTES, _MINIMUM_FREE_SHARE = 64 << 20, 0.02
+_MINIMUM_FREE_BYTES = 64 << 20
+_MINIMUM_FREE_SHARE = 0.02
 
 
 @with_config(_STRICT)

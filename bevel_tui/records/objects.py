@@ -117,7 +117,8 @@ class JsonField(Generic[Value]):
     """Gives a view an attribute, which one of its readers takes from a path."""
 
     def __init__(self, read: Callable[..., Value], *arguments: object) -> None:
-        self._read, self._arguments = read, arguments
+        self._read = read
+        self._arguments = arguments
 
     def __get__(self, view: JsonView, owner: type) -> Value:
         return self._read(view, *self._arguments)
@@ -388,7 +389,8 @@ def matches_selector(selector: Object, labels: Mapping[str, str]) -> bool:
     if not selector.mapping("matchLabels").items() <= labels.items():
         return False
     for rule in selector.parts("matchExpressions"):
-        value, values = labels.get(rule.text("key")), rule.texts("values")
+        value = labels.get(rule.text("key"))
+        values = rule.texts("values")
         fits = {
             "In": value in values,
             "NotIn": value not in values,

@@ -121,7 +121,8 @@ class Resources(Model):
     @model_validator(mode="after")
     def _check_order(self) -> Resources:
         for name in Amounts.model_fields:
-            request, limit = getattr(self.requests, name), getattr(self.limits, name)
+            request = getattr(self.requests, name)
+            limit = getattr(self.limits, name)
             if request and limit and quantity(request) > quantity(limit):
                 raise ValueError(f"the request for {name} ({request}) is greater than its limit ({limit})")
         return self
@@ -249,13 +250,15 @@ def merge_trees(weaker: Mapping[str, Any], stronger: Mapping[str, Any]) -> dict[
 
 def merge_resources(weaker: Resources, stronger: Resources) -> Resources:
     """Merge requests and limits. An amount of `weaker` gives way if a request would exceed its limit."""
-    requests, limits = {}, {}
+    requests = {}
+    limits = {}
     for name in Amounts.model_fields:
         request = getattr(stronger.requests, name) or getattr(weaker.requests, name)
         limit = getattr(stronger.limits, name) or getattr(weaker.limits, name)
         if request and limit and quantity(request) > quantity(limit):
             request = limit = getattr(stronger.requests, name) or limit
-        requests[name], limits[name] = request, limit
+        requests[name] = request
+        limits[name] = limit
     return Resources(requests=Amounts(**requests), limits=Amounts(**limits))
 
 

@@ -24,7 +24,8 @@ VERSION = 1
 #: the most bytes of a decompressed snapshot; 48,000 objects need about 60 MiB
 MAX_SIZE = 256 << 20
 #: the most values of a snapshot in JSON, and in YAML after its aliases are expanded
-MAX_JSON_VALUES, MAX_YAML_VALUES = 10_000_000, 2_000_000
+MAX_JSON_VALUES = 10_000_000
+MAX_YAML_VALUES = 2_000_000
 #: pydantic can only list all errors, which needs about a kilobyte for each
 _MAX_LISTED_ERRORS = 10_000
 

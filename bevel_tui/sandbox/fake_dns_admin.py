@@ -42,7 +42,8 @@ def networks_in(site: Site) -> list[tuple[Network, Cluster]]:
     in a user's kubeconfig."""
     network_entries = []
     for obj in site.view.read_all("ConfigMap", INVENTORY_NAMESPACE):
-        text, cluster_name = obj.data.get(INVENTORY_KEY), obj.data.get("cluster")
+        text = obj.data.get(INVENTORY_KEY)
+        cluster_name = obj.data.get("cluster")
         if not text or not obj.name.startswith(INVENTORY_PREFIX):
             continue
         try:
@@ -80,7 +81,8 @@ class DnsAdministrator:
                     self.world.names.add_address_zone(network.dns.service)
                 elif cluster.domain and network.gateway.type != "none":
                     self.world.names.add_zone(cluster.domain)
-                if (name := cluster.gateway_address) and not address_names.is_ipv4(name):
+                name = cluster.gateway_address
+                if name and not address_names.is_ipv4(name):
                     self.world.names.add_zone(name)
                     self.world.names.set(name, "A", (resolve_public_name(site),))
             if change != "DELETED":

@@ -115,7 +115,8 @@ class FakeExternalDns:
 
     def _write_records(self, controller: ExternalDnsController, name: str, service: MutableObject) -> bool:
         """Point a name to a Service unless the name has another owner. Returns whether a fault currently prevents it."""
-        names, created_names = self.world.names, self._made[controller.owner]
+        names = self.world.names
+        created_names = self._made[controller.owner]
         registry = _registry_name(controller, name)
         owners = {owner_of(text) for text in names.values(registry, "TXT")}
         if (names.values(name, "A") and name not in created_names) or owners - {controller.owner, None}:

@@ -87,7 +87,8 @@ def issue_certificate(
 ) -> tuple[bytes, bytes]:
     """A certificate that the CA signed `age` days ago. Returns certificate and key (PEM). Raises ValueError for
     unreadable PEM."""
-    issuer, signer = x509.load_pem_x509_certificate(ca_cert), _load_ca_key(ca_key)
+    issuer = x509.load_pem_x509_certificate(ca_cert)
+    signer = _load_ca_key(ca_key)
     key = new_key()
     pem = _build_certificate(
         name, issuer.subject, key.public_key(), signer, hosts, days, attributes=attributes, age=age
@@ -104,7 +105,8 @@ def issue_again(
     attributes: Mapping[str, str] | None = None,
 ) -> bytes:
     """A new certificate (PEM) with the key and the name of an old one. Raises ValueError for unreadable PEM."""
-    old_certificate, issuer = x509.load_pem_x509_certificate(old), x509.load_pem_x509_certificate(ca_cert)
+    old_certificate = x509.load_pem_x509_certificate(old)
+    issuer = x509.load_pem_x509_certificate(ca_cert)
     key = old_certificate.public_key()
     if not isinstance(key, ec.EllipticCurvePublicKey):
         raise ValueError("the certificate is for no EC key")

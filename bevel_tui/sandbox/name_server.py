@@ -82,7 +82,8 @@ class _Zone:
         """The address in a name of an address zone. None if it contains none."""
         service = str(self.origin).rstrip(".")
         while name != self.origin:
-            if (address := address_names.read_address(str(name).rstrip("."), service)) is not None:
+            address = address_names.read_address(str(name).rstrip("."), service)
+            if address is not None:
                 return address
             name = name.parent()
         return None
@@ -232,7 +233,8 @@ class NameServer:
             return dns.rcode.NOTAUTH
         required_values: dict[tuple[dns.name.Name, str], set[str]] = {}
         for item in update.prerequisite:
-            kind, name_records = dns.rdatatype.to_text(item.rdtype), zone.records.get(item.name, {})
+            kind = dns.rdatatype.to_text(item.rdtype)
+            name_records = zone.records.get(item.name, {})
             present = bool(name_records) if kind == "ANY" else kind in name_records
             if item.deleting is None:
                 required_values.setdefault((item.name, kind), set()).update(_rrset_values(item))

@@ -247,7 +247,8 @@ async def start(
         # the terminal sends Ctrl-C to its whole process group: the run must end before its sandbox
         start_new_session=True,
     )
-    line, error_message = b"", "The sandbox did not start."
+    line = b""
+    error_message = "The sandbox did not start."
     try:
         if process.stdout is not None:
             line = await asyncio.wait_for(process.stdout.readline(), START_SECONDS)

@@ -131,7 +131,8 @@ class BevelApp(OrderedKeys):
 
     def _set_first_theme(self, theme_name: str) -> None:
         """Set the first theme directly. Textual's setter would read every style twice before the first paint."""
-        old_theme, new_theme = self.current_theme, self.available_themes[theme_name]
+        old_theme = self.current_theme
+        new_theme = self.available_themes[theme_name]
         if (old_theme.dark, old_theme.ansi) != (new_theme.dark, new_theme.ansi):
             self.theme = theme_name
             return
@@ -204,7 +205,8 @@ class BevelApp(OrderedKeys):
     def places(self) -> Iterable[PaletteCommand]:
         """The places that do not depend on the screen: open screens, runs, and the way out."""
         for screen in reversed(self.screen_stack[:-2]):  # the last one is the list of places itself
-            if heading := getattr(screen, "heading", ""):
+            heading = getattr(screen, "heading", "")
+            if heading:
                 yield PaletteCommand(heading, "open screen", partial(close_screens_above, self, screen))
         for session in self.sessions:
             yield PaletteCommand(session.title.capitalize(), "run", partial(self.show_run, session))
@@ -251,7 +253,8 @@ class BevelApp(OrderedKeys):
         from bevel_tui.records.text.shell import quoted
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
-        deployment, deployed = session.deployment, session.deployed
+        deployment = session.deployment
+        deployed = session.deployed
         if deployment is not None and deployed is not None:
             network, options = deployed
             preset_option = f"--preset {quoted(deployment.preset)}{deployment.flags}" if deployment.preset else ""

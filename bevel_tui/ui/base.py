@@ -128,7 +128,8 @@ class BaseScreen(SteadyScreen):
         """Open the filter of the focused list or text. Without one, take the first list of the screen."""
         from bevel_tui.ui.filter_line import Filterable, FilterLine
 
-        if lines := self.query(FilterLine):
+        lines = self.query(FilterLine)
+        if lines:
             lines.first().query_one(Input).focus()
             return
         candidates = [*(self.focused.ancestors_with_self if self.focused else ()), *self.focus_chain]

@@ -63,7 +63,8 @@ class DemoApp(BevelApp):
         self._start = StartScreen(setup, clusters=False)
         super().__init__(self._start, theme=theme, keymap=keymap)
         self._answers = answers
-        self._set_partition, self._build_dashboard = set_partition, build_dashboard
+        self._set_partition = set_partition
+        self._build_dashboard = build_dashboard
         self._dashboard: DashboardScreen | None = None
         self.stage: Stage = "answering"
 
@@ -88,7 +89,8 @@ class DemoApp(BevelApp):
         return _GUIDE[self.stage]
 
     def _show_guide(self) -> None:
-        if (stage := self._find_stage()) != self.stage:
+        stage = self._find_stage()
+        if stage != self.stage:
             self.stage = stage
             self.screen.refresh_bindings()
         text = self._describe_stage()
@@ -111,7 +113,8 @@ class DemoApp(BevelApp):
         if deployed is None or self.stage == "healed":
             await self.action_quit()
             return
-        network, kubeconfig = deployed[0], str(deployed[1].kubeconfig)
+        network = deployed[0]
+        kubeconfig = str(deployed[1].kubeconfig)
         try:
             await self._set_partition(kubeconfig, self.stage == "deployed")
         except BevelError as error:

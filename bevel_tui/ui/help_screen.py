@@ -22,7 +22,9 @@ from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, measure, wrap
 
 #: cells of the dialog with one column and with two, and those that its border, padding and scrollbar take
-_NARROW, _WIDE, _FRAME = 76, 128, 8
+_NARROW = 76
+_WIDE = 128
+_FRAME = 8
 
 #: the groups in their order, each with ids or first words of ids. The empty title stands for that of the screen
 _GROUPS: dict[str, str] = {
@@ -66,7 +68,8 @@ def group_keys(screen: Screen[None]) -> dict[str, list[KeyRow]]:
             by_action.setdefault(binding.action, []).append(binding)
     groups: dict[str, list[KeyRow]] = {title: [] for title in _GROUPS}
     for bindings in by_action.values():
-        first, name = bindings[0], str(bindings[0].id)
+        first = bindings[0]
+        name = str(bindings[0].id)
         keys = " ".join(screen.app.get_key_display(binding) for binding in bindings[:3])
         names = ", ".join(dict.fromkeys(str(binding.id) for binding in bindings))
         title = _TITLES.get(name) or _TITLES.get(name.partition(".")[0], "")
@@ -97,7 +100,9 @@ class HelpScreen(ModalScreen[None]):
 
     def __init__(self, title: str, text: str, groups: dict[str, list[KeyRow]]) -> None:
         super().__init__()
-        self._heading, self._text, self._groups = title, text, groups
+        self._heading = title
+        self._text = text
+        self._groups = groups
         self._shows_names = False
 
     def compose(self) -> ComposeResult:

@@ -76,7 +76,8 @@ class OrderedKeys(GuardedApp):
 
     async def action_act_like(self, key: str) -> None:
         """Run the action of another key at once. A simulated key would wait behind those that the user has typed since."""
-        if (active := self.active_bindings.get(key)) is not None:
+        active = self.active_bindings.get(key)
+        if active is not None:
             await self.run_action(active.binding.action, active.node)
 
     def _follow(self, number: int, rounds: int) -> None:

@@ -112,7 +112,8 @@ def _marked_title(title: str, query: str) -> Content:
 
 def _distance(place: PaletteCommand, query: str) -> tuple[int, int]:
     """How far a place is from the query: exact words come first, then a title that begins with it."""
-    lower_query, title = query.lower().strip(), place.title.lower()
+    lower_query = query.lower().strip()
+    title = place.title.lower()
     if lower_query in place.help.lower().split() or lower_query == title:
         return 0, len(title)
     return (1 if title.startswith(lower_query) else 2 if lower_query in title else 3), len(title)

@@ -21,7 +21,9 @@ class TextScreen(BaseScreen):
 
     def __init__(self, box: Lines, network: str, *, simulated: bool) -> None:
         super().__init__()
-        self._box, self._network_name, self._simulated = box, network, simulated
+        self._box = box
+        self._network_name = network
+        self._simulated = simulated
 
     def body(self) -> ComposeResult:
         yield self._box

@@ -83,7 +83,8 @@ class InputReader:
         data, count = _OLD_MOUSE_REPORT.subn(b"", self._unfinished + data if data else b"")
         self.has_old_mouse = count > 0
         end = cast("re.Match[bytes]", _BEGINNING_OF_REPORT.search(data)).start()
-        text, self._unfinished = self._decoder.decode(data[:end]), data[end:]
+        text = self._decoder.decode(data[:end])
+        self._unfinished = data[end:]
         try:
             return [*(self._parser.feed(text) if text else ()), *self._parser.tick()]
         except (ValueError, ArithmeticError, LookupError):  # such as a key code beyond Unicode
@@ -95,7 +96,8 @@ class _LossyOutput:
     """Drops what a closed terminal refuses."""
 
     def __init__(self, stream: TextIO) -> None:
-        self._stream, self.fileno = stream, stream.fileno
+        self._stream = stream
+        self.fileno = stream.fileno
 
     def write(self, text: str) -> None:
         with suppress(OSError):

@@ -174,8 +174,10 @@ def named_colours(name: str, has_few: bool = False) -> TerminalTheme | None:
     def rgb(colour: str | None) -> tuple[int, int, int]:
         return Color.parse(colour or theme.primary).rgb
 
-    text, ground = rgb(theme.foreground), rgb(theme.background)
-    blue, cyan = rgb(theme.primary), rgb(theme.accent)
+    text = rgb(theme.foreground)
+    ground = rgb(theme.background)
+    blue = rgb(theme.primary)
+    cyan = rgb(theme.accent)
     eight = [ground, rgb(theme.error), rgb(theme.success), rgb(theme.warning), blue, blue, cyan, text]
     return TerminalTheme(ground, text, eight, eight)
 

@@ -43,9 +43,11 @@ _WORST_FIRST = (
     "stopped",
 )
 #: cells of the narrowest and the widest box
-_NARROWEST, _WIDEST = 18, 48
+_NARROWEST = 18
+_WIDEST = 48
 #: cells between two boxes, and the forms of the two arrows that fit there
-_LONG_ARROWS, _SHORT_ARROWS = 9, 4
+_LONG_ARROWS = 9
+_SHORT_ARROWS = 4
 _ARROW_FORMS = {_LONG_ARROWS: (" ──{}───▶ ", " ◀───{}── "), _SHORT_ARROWS: ("─{}─▶", "◀─{}─")}
 #: cells inside a box from which organizations have their notes
 _NOTES_FROM = 24
@@ -236,7 +238,8 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
     gap = " " * max(1, min(4, (canvas.width - name_width - 2 - sum(widths.values())) // len(widths)))
     titles = " " * (name_width + 2) + "".join(gap + title.ljust(width) for title, width in widths.items())
     has_names = canvas.width - len(titles) >= 18
-    lines, places = [canvas.fit((f"{titles}{gap}Organizations" if has_names else titles, "dim"))], {}
+    lines = [canvas.fit((f"{titles}{gap}Organizations" if has_names else titles, "dim"))]
+    places = {}
     for cluster, row in zip(clusters, cells, strict=True):
         spans = [canvas.sign(cluster.state), (canvas.column(cluster.name, name_width), _style_name(cluster, selected))]
         for title, width in widths.items():
@@ -246,7 +249,8 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
             spans.append((gap + cluster.owners, "dim"))
         places[DrawingPart(cluster.name)] = (range(len(lines), len(lines) + 1), range(canvas.width))
         lines.append(canvas.fit(*spans))
-    if hidden := len(drawing.clusters) - len(clusters):
+    hidden = len(drawing.clusters) - len(clusters)
+    if hidden:
         lines.append(canvas.fit((f"  and {plural(hidden, 'more cluster')}", "dim")))
     lines += _name_broken_links(drawing, canvas) or [()]
     return RenderedDrawing(lines[: canvas.height], places)
@@ -261,12 +265,15 @@ def _style_name(cluster: ClusterBox, selected: DrawingPart | None) -> str:
 
 
 def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: DrawingPart | None) -> RenderedDrawing:
-    columns, picture = _place_boxes(drawing, width), RenderedDrawing([], {})
-    inner, gap = Canvas(len(columns[0]) - 4), columns[1].start - columns[0].stop if columns[1:] else 0
+    columns = _place_boxes(drawing, width)
+    picture = RenderedDrawing([], {})
+    inner = Canvas(len(columns[0]) - 4)
+    gap = columns[1].start - columns[0].stop if columns[1:] else 0
     for start in range(0, len(drawing.clusters), len(columns)):
         row = drawing.clusters[start : start + len(columns)]
         contents = [_list_content(drawing, cluster, inner, detail, selected) for cluster in row]
-        height, boxes = max(map(len, contents)) + 2, []
+        height = max(map(len, contents)) + 2
+        boxes = []
         lines = range(len(picture.lines), len(picture.lines) + height)
         for cluster, content, place in zip(row, contents, columns, strict=False):
             _locate_parts(picture, cluster, content, lines, place)
@@ -281,7 +288,8 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
 
 def _place_boxes(drawing: Drawing, width: int) -> list[range]:
     """The columns of each box of a full row."""
-    gap, count = _measure_arrows(drawing, width) or 1, len(drawing.clusters)
+    gap = _measure_arrows(drawing, width) or 1
+    count = len(drawing.clusters)
     row_count = math.ceil(count / max(1, (width + gap) // (_NARROWEST + gap)))
     per_row = math.ceil(count / row_count)
     box_width = min(width if drawing.fills_width else _WIDEST, (width - gap * (per_row - 1)) // per_row)
@@ -365,7 +373,8 @@ def _list_phases(cluster: ClusterBox, topics: Sequence[str], canvas: Canvas) -> 
     width = max(9, *map(len, topics)) + 2
     lines = []
     for title in topics:
-        if (phase := phases.get(title)) is None:
+        phase = phases.get(title)
+        if phase is None:
             lines.append(canvas.fit((f"  {title:<{width}}none here", "dim")))
             continue
         emphasis = style(phase.state) if phase.state in ("failed", "warning", PLANNED) else ""
@@ -380,7 +389,8 @@ def _draw_roles(nodes: Sequence[DrawnNode], canvas: Canvas, detail: _Detail) -> 
     by_role: dict[str, list[DrawnNode]] = {}
     for node in nodes:
         by_role.setdefault(node.role, []).append(node)
-    inner, words = Canvas(canvas.width - 2), []
+    inner = Canvas(canvas.width - 2)
+    words = []
     for role, same_nodes in by_role.items():
         label = role.ljust(10 if detail is _Detail.ROOMY and inner.width > 20 else 0) + " "
         words.append(inner.fit((label, "dim"), *_draw_nodes(same_nodes, inner.width - len(label))))
@@ -403,7 +413,8 @@ def _draw_arrows(drawing: Drawing, canvas: Canvas, arrow_width: int) -> list[Lin
     if not arrow_width:
         return lines
     first, second = (cluster.name for cluster in drawing.clusters)
-    states, top = (drawing.links.get((first, second)), drawing.links.get((second, first))), (canvas.height - 1) // 2
+    states = (drawing.links.get((first, second)), drawing.links.get((second, first)))
+    top = (canvas.height - 1) // 2
     if states == (None, None):
         lines[top] = ((" ◀┄┄┄┄┄▶ ", "dim"),)
         return lines
@@ -427,7 +438,8 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
 
 def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
     """Each cluster as its name and nodes, in columns, on as few lines as hold them."""
-    picture, clusters = RenderedDrawing([], {}), drawing.clusters
+    picture = RenderedDrawing([], {})
+    clusters = drawing.clusters
     needed = max(cell_len(cluster.name) + 3 + min(len(cluster.nodes), 8) for cluster in clusters) + _GAP
     line_count = min(max(1, canvas.height), math.ceil(len(clusters) / max(1, (canvas.width + _GAP) // needed)))
     per_line = math.ceil(len(clusters) / line_count)

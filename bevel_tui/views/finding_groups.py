@@ -34,7 +34,8 @@ def _describe_likeness(finding: Finding) -> tuple[str, ...]:
     # warnings about whole clusters are equal, although each sentence has the name and figures of its cluster
     if finding.severity != "error" and finding.name in ("", finding.cluster):
         return ()
-    sentence, facts = finding.facts.problem or finding.cause, finding.facts
+    sentence = finding.facts.problem or finding.cause
+    facts = finding.facts
     if facts.node:
         sentence = blank_names(sentence, (finding.name, finding.namespace or "", facts.node, facts.organization))
     return sentence, finding.remedy

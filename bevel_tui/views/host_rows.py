@@ -17,7 +17,8 @@ from bevel_tui.views.checks import CELL, about, place
 
 HERE = "here"
 #: states of a cell besides those of a check: its result has not arrived; it does not apply to the name
-PENDING, UNUSED = "planned", ""
+PENDING = "planned"
+UNUSED = ""
 STAGES = ("DNS", "TCP", "TLS", "Route")
 #: the answer from a pod for a name that fails behind the gateway
 GATEWAY_ONLY = "only the gateway was tested"
@@ -216,11 +217,13 @@ def _summarize_checks(
     checks: Sequence[CheckResult], passed: Sequence[CheckResult], is_running: bool
 ) -> tuple[str, str]:
     """The state of a row, and its answer."""
-    if problem := _find_problem(checks):
+    problem = _find_problem(checks)
+    if problem:
         return problem.status, _SHORT_ANSWERS.get(problem.code or "", problem.summary)
     if passed:
         return "ok", _shorten_answer(passed[-1], checks)
-    if skipped := next((check for check in checks if check.id == "protocol"), None):
+    skipped = next((check for check in checks if check.id == "protocol"), None)
+    if skipped:
         return "skipped", skipped.summary
     return (PENDING, "") if is_running else ("skipped", "not checked")
 
@@ -239,9 +242,11 @@ def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
         # nodes are asked when they have started, so their heights in one deployment cannot be compared
         is_growing = any(check.id == "ledger-grows" and check.status == "ok" for check in checks)
         return "new blocks arrive" if is_growing else f"healthy, block {facts['block']}"
-    if channels := read_facts(facts):
+    channels = read_facts(facts)
+    if channels:
         return f"healthy, {_describe_channels(channels)}"
-    scheme, port = answer.target.partition("://")[0], split_target(answer.target)[1]
+    scheme = answer.target.partition("://")[0]
+    port = split_target(answer.target)[1]
     return f"port {port} is open" if scheme == "tcp" else _PASSED_ANSWERS.get(scheme, "responds over TLS")
 
 
@@ -308,7 +313,8 @@ def fold_rows(rows: Sequence[HostRow], *, keep: Collection[str] = (), most_alike
 
 
 def _merge_rows(rows: Sequence[HostRow]) -> HostRow:
-    first, domain = rows[0], find_domain(rows[0].cluster, rows)
+    first = rows[0]
+    domain = find_domain(rows[0].cluster, rows)
     stages = tuple(find_worst_state(column, UNUSED) for column in zip(*(row.stages for row in rows), strict=True))
     slowest = max((row.seconds for row in rows if row.seconds), default=None)
     answer = "all passed" if first.state == "ok" else first.answer

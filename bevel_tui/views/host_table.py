@@ -22,7 +22,10 @@ from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
 #: cells of the columns; the name and the answer share the rest
-_SIGN, _TIME, _LEAST_ANSWER, _MOST_ANSWER = 4, 7, 18, 28
+_SIGN = 4
+_TIME = 7
+_LEAST_ANSWER = 18
+_MOST_ANSWER = 28
 _SHOWN_AS = {PENDING: "running"}
 #: what a pod has done in each stage
 _POD_STEPS = ("resolves this name", "connects to the gateway", "gets the same certificate as this machine")
@@ -63,10 +66,13 @@ def judge_origin(rows: Iterable[HostRow]) -> str:
 def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
     """Whether the names can be reached: a state and a sentence."""
     rows = [row for own_rows in rows_by_origin.values() for row in own_rows]
-    names, reached = _list_names(rows), _list_names(rows, "ok", "warning")
-    if failed_names := _list_names(rows, "failed"):
+    names = _list_names(rows)
+    reached = _list_names(rows, "ok", "warning")
+    failed_names = _list_names(rows, "failed")
+    if failed_names:
         return "failed", _describe_failure(rows_by_origin, f"{len(failed_names)} of {plural(len(names), 'host name')}")
-    if failed_checks := sum(row.state == "failed" for row in rows):
+    failed_checks = sum(row.state == "failed" for row in rows)
+    if failed_checks:
         start = f"{plural(len(reached), 'host name')} can be reached, but " if reached else ""
         return "failed", f"{start}{plural(failed_checks, 'check')} failed"
     if is_running and not names:
@@ -96,7 +102,8 @@ def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
     failed = [
         (origin, row) for origin, rows in rows_by_origin.items() for row in rows if row.host and row.state == "failed"
     ]
-    origins, answers = [*dict.fromkeys(origin for origin, _ in failed)], {row.answer for _, row in failed}
+    origins = [*dict.fromkeys(origin for origin, _ in failed)]
+    answers = {row.answer for _, row in failed}
     targets = {row.cluster for _, row in failed}
     cause = f": {answers.pop()}" if len(answers) == 1 and len(failed[0][1].answer) < 30 else ""
     if HERE not in origins and targets == set(origins) and all(origin != row.cluster for origin, row in failed):
@@ -133,7 +140,8 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
     """
     clusters = [_ClusterRows(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)]
     columns = _Columns(rows, [label for cluster in clusters for label in cluster.labels], canvas)
-    table, has_heading = [TableLine(columns.draw_titles())], False
+    table = [TableLine(columns.draw_titles())]
+    has_heading = False
     for cluster in clusters:
         if not cluster.is_folded:
             table.append(TableLine(cluster.draw_heading(canvas)))
@@ -149,7 +157,9 @@ class _ClusterRows:
     """The rows of a cluster, and their labels without the domain that the heading has."""
 
     def __init__(self, name: str, rows: Sequence[HostRow]) -> None:
-        self.name, self.rows, self._domain = name, rows, host_rows.find_domain(name, rows)
+        self.name = name
+        self.rows = rows
+        self._domain = host_rows.find_domain(name, rows)
         self.is_folded = len(rows) == 1 and rows[0].size > 1 and rows[0].state == "ok"
         self.labels = [self._name_row(row) for row in rows]
 
@@ -168,7 +178,8 @@ class _Columns:
     """The columns of a table, as wide as its rows need and its canvas allows."""
 
     def __init__(self, rows: Sequence[HostRow], labels: Sequence[str], canvas: Canvas) -> None:
-        self._canvas, self._gap = canvas, "  " if canvas.width > 80 else " "
+        self._canvas = canvas
+        self._gap = "  " if canvas.width > 80 else " "
         self._stages = [title for n, title in enumerate(STAGES) if any(row.host and row.stages[n] for row in rows)]
         self._stage_titles = self._gap.join(self._stages) + "  " if self._stages else ""
         self._time_title = "Time" if any(row.seconds for row in rows) else ""
@@ -181,7 +192,8 @@ class _Columns:
         return self._canvas.fit((f"{'':<{_SIGN}}{titles}{self._time_title:>{_TIME}}".rstrip(), "dim"))
 
     def draw_row(self, label: str, row: HostRow) -> Line:
-        canvas, emphasis = self._canvas, style(row.state) if row.state != "ok" else ""
+        canvas = self._canvas
+        emphasis = style(row.state) if row.state != "ok" else ""
         sign = (f"  {glyph(row.state, unicode=canvas.unicode) if is_bad(row.state) else ' '} ", style(row.state))
         if not row.host:
             check = row.checks[0]
@@ -240,13 +252,15 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
         return draw_problem(problem if is_bad(check.status) else replace(problem, severity="info"), canvas)
     sign = canvas.sign(row.state)
     if not row.checks:
-        title, text = row.host, "Its checks have not begun yet."
+        title = row.host
+        text = "Its checks have not begun yet."
     elif row.size > 1:
         title = f"{row.size} host names in {row.cluster}: {row.answer}."
         return wrap(canvas, sign, (title, "bold"), " Enter lists them.")
     elif origin != HERE:
         steps = [words for words, state in zip(_POD_STEPS, row.stages, strict=False) if state == "ok"]
-        title, text = row.host, f"A pod in {origin} {join_names(steps)}."
+        title = row.host
+        text = f"A pod in {origin} {join_names(steps)}."
     else:
         title, text = _describe_answers(row)
     return [*wrap(canvas, sign, (title, "bold")), *wrap(canvas, "  ", text)]

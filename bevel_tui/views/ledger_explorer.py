@@ -220,7 +220,8 @@ def fold_blocks(blocks: Iterable[LedgerBlock]) -> list[list[LedgerBlock]]:
 
 def describe_row(blocks: Sequence[LedgerBlock]) -> tuple[str, str, str, str]:
     """Time, numbers, proposer and content of a row of `fold_blocks` whose newest block comes first."""
-    newest, count = blocks[0], len(blocks[0].transactions)
+    newest = blocks[0]
+    count = len(blocks[0].transactions)
     time = "" if newest.time is None else time_of_day(newest.time, None)
     if len(blocks) > 1:
         return time, f"{blocks[-1].number}-{newest.number} {newest.channel}".rstrip(), "", f"{len(blocks)} empty blocks"

@@ -24,7 +24,8 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
     has_helm = shutil.which("helm") is not None
     findings = []
     for finding in add_node_names(complete_findings(diagnosis, snapshot), snapshot).findings:
-        command, remedy = finding.command, finding.remedy
+        command = finding.command
+        remedy = finding.remedy
         if command and not has_helm:
             command, remedy = _advise_without_helm(finding, snapshot) or (command, remedy)
         if command:
@@ -49,7 +50,8 @@ def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> tuple[str, str
 
     None if the finding needs no Helm, and outside a network. A deployment repairs no adopted release, and few manual changes.
     """
-    cluster, command = snapshot.cluster(finding.cluster), finding.command or ""
+    cluster = snapshot.cluster(finding.cluster)
+    command = finding.command or ""
     network = find_network_name(snapshot, finding.cluster, finding.namespace)
     if cluster is None or network is None:
         return None

@@ -39,13 +39,16 @@ def describe_draft(draft: Draft) -> Drawing:
     """The network of the answers and proposals so far. Parts with errors are marked."""
     facts = [PLATFORMS[draft.platform].title]
     for table in tables.list_tables(draft)[1:]:
-        if names := [tables.name_entry(draft, root) for root in tables.list_entries(draft, table)]:
+        names = [tables.name_entry(draft, root) for root in tables.list_entries(draft, table)]
+        if names:
             facts.append(f"{table.title.lower()}: {few(names)}")
     return Drawing(tuple(_plan_cluster(draft, index) for index in range(len(draft.clusters))), facts=tuple(facts))
 
 
 def _plan_cluster(draft: Draft, index: int) -> ClusterBox:
-    name, gateway, domain = str(draft.get(("clusters", index, "name"))), "", ""
+    name = str(draft.get(("clusters", index, "name")))
+    gateway = ""
+    domain = ""
     numbers = [n for n in range(len(draft.organizations)) if draft.get(("organizations", n, "cluster")) == name]
     if draft.gateway != "none":
         gateway = choices.name_gateway(draft.gateway, draft.get(("gateway", "edition")))
@@ -56,7 +59,8 @@ def _plan_cluster(draft: Draft, index: int) -> ClusterBox:
 
 
 def _plan_organization(draft: Draft, index: int) -> OrganizationBox:
-    name, state = str(draft.get(("organizations", index, "name"))), _judge_answers(draft, "organizations", index)
+    name = str(draft.get(("organizations", index, "name")))
+    state = _judge_answers(draft, "organizations", index)
     return OrganizationBox(name, _list_planned_nodes(draft, index), state, "" if index else "founder")
 
 
@@ -106,7 +110,8 @@ def _describe_cluster(snapshot: Snapshot, row: ClusterRow, marks: FaultMarks) ->
         _describe_organization(snapshot, one, marks) for one in row.organizations if one.place.organization
     )
     has_gateway = len(organizations) < len(row.organizations)
-    gateway_mark, domain_mark = marks.mark_part("gateway", name), marks.mark_part("name", name)
+    gateway_mark = marks.mark_part("gateway", name)
+    domain_mark = marks.mark_part("name", name)
     if row.note or not organizations:  # nothing in it can be read
         state: str = row.state
     else:
@@ -133,7 +138,8 @@ def _judge_gateway(snapshot: Snapshot, cluster: str) -> str:
 
 
 def _describe_organization(snapshot: Snapshot, row: OrganizationRow, marks: FaultMarks) -> OrganizationBox:
-    place, name = row.place, row.place.organization or ""
+    place = row.place
+    name = row.place.organization or ""
     nodes = tuple(node for _, node in list_running_nodes(snapshot, row, marks))
     states = [node.state for node in nodes] or [row.state]
     state = find_worst((marks.mark_part("organization", place.cluster, name), *states))
@@ -144,14 +150,17 @@ def list_running_nodes(
     snapshot: Snapshot, row: OrganizationRow, marks: FaultMarks
 ) -> list[tuple[SnapshotStep, DrawnNode]]:
     """The nodes of an organization with the steps of their releases: its ledger nodes, and releases with an endpoint."""
-    place, cluster, organization = row.place, snapshot.cluster(row.place.cluster), row.place.organization or ""
+    place = row.place
+    cluster = snapshot.cluster(row.place.cluster)
+    organization = row.place.organization or ""
     network = find_network(snapshot, place)
     states = judge_health(snapshot, network).nodes
     ledger_nodes = {one.node.release: one.node for one in states if one.node.organization == organization}
     nodes = []
     for step in network.steps:
         release = str(step.release)
-        ledger_node, has_endpoint = ledger_nodes.get(release), bool(network.list_endpoints(organization, release))
+        ledger_node = ledger_nodes.get(release)
+        has_endpoint = bool(network.list_endpoints(organization, release))
         is_here = (step.cluster, step.organization) == (place.cluster, place.organization)
         if not is_here or not (has_endpoint or ledger_node):
             continue

@@ -162,7 +162,8 @@ def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool,
     if not may_be_deployed(snapshot, network):
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = judge_health(snapshot, network)
-    lacks_releases, was_cut_short = _lacks_releases(snapshot, diagnosis, health), _was_cut_short(snapshot, network)
+    lacks_releases = _lacks_releases(snapshot, diagnosis, health)
+    was_cut_short = _was_cut_short(snapshot, network)
     if (lacks_releases or was_cut_short) and (domains := _list_missing_domains(network, diagnosis)):
         return _await_records(domains)
     if lacks_releases:
@@ -247,7 +248,8 @@ def _lacks_releases(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) ->
 
 def _are_missing_releases_new(snapshot: Snapshot, health: Health) -> bool:
     """A missing release has run before if it has left volumes, or if an installed one has needed it."""
-    installed, missing = set(), set()
+    installed = set()
+    missing = set()
     for step in snapshot.networks[0].steps:
         cluster = snapshot.cluster(step.cluster)
         if cluster is None or not step.release or not step.managed:
@@ -293,7 +295,8 @@ def _judge_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) ->
         return NetworkState("degraded", "Ledger may not take transactions", reason)
     if line is None or answer != "yes":
         return NetworkState("unknown", "Ledger may not take transactions", reason)
-    if blocked := line.facts.get("not-from", "").split():
+    blocked = line.facts.get("not-from", "").split()
+    if blocked:
         names = join_names(blocked, most=3)
         return NetworkState("degraded", f"Ledger takes transactions, but not from {names}", reason)
     if has_errors or line.status != "ok":

@@ -40,7 +40,8 @@ def _judge_containers(pod: Pod, *, has_restarted: bool) -> tuple[str, str]:
     if pod.phase == "Failed":
         return "failed", pod.status.text("reason") or "failed"
     for status in pod.all_statuses:
-        if (reason := status.waiting.reason) not in STARTING:
+        reason = status.waiting.reason
+        if reason not in STARTING:
             return "failed" if has_restarted or "Err" in reason or "BackOff" in reason else "waiting", reason
     if pod.is_ready:
         return "ok", "ready"
@@ -55,7 +56,8 @@ def _judge_job(job: KubeObject) -> ObjectHealth:
         return ObjectHealth("ok", "complete")
     if job.condition("Failed").is_true:
         return ObjectHealth("failed", "failed")
-    if failures := job.status.number("failed"):
+    failures = job.status.number("failed")
+    if failures:
         return ObjectHealth("waiting", f"running, {failures} attempts failed")
     return ObjectHealth("waiting", "running" if job.status.flag("active") else "not started")
 

@@ -23,7 +23,8 @@ class ScreenSubject(NamedTuple):
 
 def find_pods(snapshot: Snapshot, subject: ScreenSubject) -> list[Pod]:
     """The pod itself, or the pods that a workload owns, directly or through a ReplicaSet."""
-    cluster, namespace = snapshot.cluster(subject.cluster), subject.namespace or None
+    cluster = snapshot.cluster(subject.cluster)
+    namespace = subject.namespace or None
     if cluster is None:
         return []
     pods = [pod for pod in cluster.of("Pod") if pod.namespace == namespace]
@@ -51,7 +52,8 @@ def describe_object(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
 
     What is wrong has a sign. The lines are neither wrapped nor cleaned.
     """
-    cluster, pods = snapshot.cluster(subject.cluster), find_pods(snapshot, subject)
+    cluster = snapshot.cluster(subject.cluster)
+    pods = find_pods(snapshot, subject)
     if cluster is None:
         return []
     lines: list[Line] = []

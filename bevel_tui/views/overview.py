@@ -140,7 +140,8 @@ def places(snapshot: Snapshot, cluster: str) -> tuple[OverviewPlace, ...]:
         for name in (name for name, home in network.organizations.items() if home == cluster):
             cluster_places.append(OverviewPlace(cluster, network.name, name, _list_namespaces(network, cluster, name)))
         assigned = {namespace for place in cluster_places for namespace in place.namespaces}
-        if shared := tuple(name for name in network.namespaces.get(cluster, ()) if name not in assigned):
+        shared = tuple(name for name in network.namespaces.get(cluster, ()) if name not in assigned)
+        if shared:
             cluster_places.append(OverviewPlace(cluster, network.name, None, shared))
     return tuple(cluster_places)
 
@@ -182,7 +183,8 @@ def _cluster_row(
         if place.network in stopped and row.state in {"absent", "waiting"}:
             row = replace(row, state="stopped")
         rows.append(row)
-    nodes, access = cluster.of("Node"), cluster.access
+    nodes = cluster.of("Node")
+    access = cluster.access
     return ClusterRow(
         cluster.cluster,
         cluster.context,
@@ -210,10 +212,12 @@ def _organization_row(
     snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace, findings: Iterable[Finding]
 ) -> OrganizationRow:
     own_findings = [finding for finding in findings if belongs(finding, place)]
-    (ready, pods), (releases, has_begun) = _count_pods(cluster, place), _count_releases(snapshot, cluster, place)
+    (ready, pods) = _count_pods(cluster, place)
+    (releases, has_begun) = _count_releases(snapshot, cluster, place)
     state = _of_findings(own_findings)
     if not has_begun and not cluster.knows("Secret"):  # Helm keeps its releases in Secrets
-        state, releases = "unknown" if state == "ok" else state, (0, 0)
+        state = "unknown" if state == "ok" else state
+        releases = (0, 0)
     elif cluster.access.state != "ok" or not cluster.knows("Pod"):
         state = "unknown"
     elif state == "ok":

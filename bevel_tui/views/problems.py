@@ -27,7 +27,8 @@ _EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command d
 #: findings of the kind Ledger have the name of a node, except those with these codes
 _ABOUT_NETWORK = frozenset({"NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"})
 #: the most places that are named, and the most characters of their names; the others are counted
-_NAMED_PLACES, _PLACES_WIDTH = 6, 90
+_NAMED_PLACES = 6
+_PLACES_WIDTH = 90
 
 
 class Labels(NamedTuple):
@@ -133,7 +134,8 @@ def list_paragraphs(
     labels: Labels = _ALIGNED,
 ) -> list[Paragraph]:
     """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it."""
-    margin, hang = " " * indent, indent + len(labels.remedy)
+    margin = " " * indent
+    hang = indent + len(labels.remedy)
     if heading is None:
         sign = draw_sign(problem.severity, unicode=unicode)
         code = (f"  [{problem.code}]" if problem.code else "", "dim")

@@ -62,7 +62,9 @@ class PresetComparison:
 
 def draw_comparison(comparison: PresetComparison, canvas: Canvas, *, brief: bool = False) -> list[Line]:
     """The effects and the differences as lines. `brief` has only the differences that lose or block something."""
-    network, deployed, preview = comparison.network, comparison.deployed, comparison.preview
+    network = comparison.network
+    deployed = comparison.deployed
+    preview = comparison.preview
     preset_rows = [] if brief or deployed is None else list_preset_changes(deployed, network)
     staying = _draw_list([("•", sentence) for sentence in preview.manual_changes], canvas, {"•": "dim"})
     if not preset_rows and not preview.changes:
@@ -116,15 +118,18 @@ def _compare_sections(
     before: Mapping[str, object], after: Mapping[str, object], path: YamlPath, owner: str, platform: str
 ) -> Iterator[DifferenceRow]:
     for key in dict.fromkeys((*after, *before)):
-        old, new = before.get(key), after.get(key)
+        old = before.get(key)
+        new = after.get(key)
         is_kept = key == "exposure" and owner and new is None  # without a value, an organization stays as it is
         if old != new and not is_kept:
             yield from _compare_values(old, new, (*path, key), owner, platform)
 
 
 def _compare_values(old: object, new: object, path: YamlPath, owner: str, platform: str) -> Iterator[DifferenceRow]:
-    old_entries, new_entries = _index_entries(old), _index_entries(new)
-    old_section, new_section = {} if old is None else old, {} if new is None else new
+    old_entries = _index_entries(old)
+    new_entries = _index_entries(new)
+    old_section = {} if old is None else old
+    new_section = {} if new is None else new
     if old_entries is not None and new_entries is not None:
         yield from _compare_entries(old_entries, new_entries, path, owner, platform)
     elif len(path) == 1 and old_section == new_section == {}:
@@ -196,7 +201,8 @@ def _group_changes(
 
 
 def _name_owner(change: Change, steps: Mapping[str, Step]) -> str:
-    if (step := steps.get(change.step)) is not None:
+    step = steps.get(change.step)
+    if step is not None:
         return step.organization or f"cluster {step.cluster}"
     # steps that depend on the history of the network are in neither plan; their ids begin with their namespace
     place = change.step.rpartition("/")[0] or change.step

@@ -130,33 +130,48 @@ class StepView:
 
     def start(self, event: events.StepStarted) -> None:
         """The step starts, or starts again."""
-        self.state, self.started, self.finished = "running", event.time, None
-        self.attempt, self.budget = event.attempt, event.budget
-        self.waiting_for, self.reason, self.remedy = (), None, None
+        self.state = "running"
+        self.started = event.time
+        self.finished = None
+        self.attempt = event.attempt
+        self.budget = event.budget
+        self.waiting_for = ()
+        self.reason = None
+        self.remedy = None
         attempt_text = f", attempt {event.attempt}" if event.attempt > 1 else ""
         self.history.append((event.time, f"started{attempt_text}"))
 
     def wait(self, event: events.StepWaiting) -> None:
         """Set what the step waits for. The start of the wait stays if nothing has changed."""
         if self.waiting_for != event.waiting_for:
-            self.waiting_for, self.waiting_since = event.waiting_for, event.time
+            self.waiting_for = event.waiting_for
+            self.waiting_since = event.time
 
     def finish(self, event: events.StepFinished) -> None:
         """Store the outcome."""
         self.kept_by = event.kept_by
-        self.state, self.finished, self.duration = event.outcome, event.time, event.duration
-        self.reason, self.remedy, self.waiting_for = event.reason, event.remedy, ()
+        self.state = event.outcome
+        self.finished = event.time
+        self.duration = event.duration
+        self.reason = event.reason
+        self.remedy = event.remedy
+        self.waiting_for = ()
         self.history.append((event.time, word(event.outcome) + (f": {event.reason}" if event.reason else "")))
 
     def requeue(self) -> None:
         """The user retries the step: its earlier problems are removed."""
-        self.state, self.finished, self.duration = "planned", None, 0.0
-        self.reason, self.remedy, self.waiting_for = None, None, ()
+        self.state = "planned"
+        self.finished = None
+        self.duration = 0.0
+        self.reason = None
+        self.remedy = None
+        self.waiting_for = ()
         self.findings.clear()
 
     def record_release(self, event: events.ReleaseApplied) -> None:
         """Helm has applied the release."""
-        self.applied, self.chart = event, event.chart
+        self.applied = event
+        self.chart = event.chart
         revision = f", revision {event.revision}" if event.revision is not None else ""
         self.history.append((event.time, f"Helm {event.action} {event.chart} {event.chart_version}{revision}"))
 

@@ -113,7 +113,8 @@ class RunView:
         """Seconds until the end. None if that depends on a person, or if a step takes far longer than expected."""
         if self.finished is not None or self.held or self.paused or self.interrupted or self.list_awaited_domains():
             return None
-        now, pace = self.now if now is None else now, self.pace()
+        now = self.now if now is None else now
+        pace = self.pace()
         if any(_is_unpredictable(step, now, pace) for step in self.steps.values()):
             return None
         seconds, _ = self.remaining(now)
@@ -165,7 +166,8 @@ class RunView:
             return 1.0
         # early steps are short and say little about the long ones, so the estimates keep some weight
         known = max(step.estimate for step in self.steps.values())
-        took, estimated = sum(step.duration for step in done), sum(step.estimate for step in done)
+        took = sum(step.duration for step in done)
+        estimated = sum(step.estimate for step in done)
         return min(20.0, max(0.01, (took + known) / (estimated + known)))
 
     def remaining(self, now: float | None = None) -> tuple[float, tuple[str, ...]]:
@@ -173,7 +175,8 @@ class RunView:
 
         The estimates are corrected by the pace of this run. Steps that will not run do not count.
         """
-        now, pace = self.now if now is None else now, self.pace()
+        now = self.now if now is None else now
+        pace = self.pace()
         seconds: dict[str, float] = {}
         paths: dict[str, tuple[str, ...]] = {}
         for step in self._topological():
@@ -235,7 +238,8 @@ class RunView:
                 self._address(event)
             case events.DnsWaiting():
                 domain = self._domain(event)
-                domain.waiting, domain.ready = event, None
+                domain.waiting = event
+                domain.ready = None
             case events.DnsReady():
                 self._domain(event).ready = event.addresses
             case events.CheckDone():
@@ -275,9 +279,14 @@ class RunView:
                 self._step(step).budget = event.budget
 
     def _start_run(self, event: events.RunStarted) -> None:
-        self.command, self.network, self.platform = event.command, event.network, event.platform
-        self.plan, self.helm, self.simulated = event.plan, event.helm, event.simulated
-        self.started, self.critical_path = event.time, event.critical_path
+        self.command = event.command
+        self.network = event.network
+        self.platform = event.platform
+        self.plan = event.plan
+        self.helm = event.helm
+        self.simulated = event.simulated
+        self.started = event.time
+        self.critical_path = event.critical_path
         for name in event.clusters:
             self._cluster(name)
         self._plan(event.steps)
@@ -318,7 +327,8 @@ class RunView:
         summary = f"{event.service} has {', '.join(event.addresses)}"
         self._step(event.step, "address", event.cluster).history.append((event.time, summary))
         cluster = self._cluster(event.cluster)
-        cluster.addresses, cluster.service = event.addresses, event.service
+        cluster.addresses = event.addresses
+        cluster.service = event.service
 
     def _domain(self, event: events.DnsWaiting | events.DnsReady) -> DnsView:
         domains = self._cluster(event.cluster).domains

@@ -33,7 +33,8 @@ class Canvas:
         line = _clean_spans(spans)
         if measure(line) <= self.width:
             return line
-        room, fitted = self.width - 1, []
+        room = self.width - 1
+        fitted = []
         for text, kind in line:
             if cell_len(text) > room:
                 fitted.append((set_cell_size(text, room) + self.ellipsis, kind))
@@ -131,7 +132,8 @@ def draw_frame(
 
     def draw_border(start: str, label: Line, end: str, right: str = "") -> Line:
         label = ((" ", ""), *Canvas(canvas.width - 6, unicode=canvas.unicode).fit(*label), (" ", "")) if label else ()
-        left, room = ((start + rule, edge), *label), canvas.width - 4 - measure(label)
+        left = ((start + rule, edge), *label)
+        room = canvas.width - 4 - measure(label)
         if right and len(right) + 4 < room:
             return (*left, (rule * (room - len(right) - 2), edge), (f" {right} ", "dim"), (rule + end, edge))
         return (*left, (rule * room + rule + end, edge))
@@ -149,7 +151,8 @@ def measure(spans: Iterable[Span]) -> int:
 
 def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
     """A shell command. Long commands continue after a backslash, so that they can be pasted."""
-    lines, line = [], ""
+    lines = []
+    line = ""
     for word in _split_command(clean(text), canvas.width - indent):
         longer = f"{line} {word}" if line else word
         if line and indent + len(longer) + 2 > canvas.width:
@@ -181,7 +184,8 @@ def _break_long_word(line: str, indent: int, width: int) -> list[Line]:
     while "'" not in line and indent + 10 < width < indent + len(line):
         room = min(width - indent - 1, len(line) - 3)  # the last part keeps more than its own backslash
         parts.append(((" " * indent, ""), (f"{line[:room]}\\", "cyan")))
-        line, indent = line[room:], 0
+        line = line[room:]
+        indent = 0
     return [*parts, ((" " * indent, ""), (line, "cyan"))]
 
 

@@ -173,7 +173,8 @@ class EvidenceReader:
         place = await self._find_cluster(cluster)
         for event in map(KubeEvent, await self._list(place, "Event", namespace, None)):
             if name in event.subject.name:
-                when, count = event.get("lastTimestamp") or event.get("eventTime"), event.number("count") or 1
+                when = event.get("lastTimestamp") or event.get("eventTime")
+                count = event.number("count") or 1
                 subject = f"{event.subject.kind} {event.namespace}/{event.subject.name}"
                 lines.append(f"{when} {event.type} {event.reason} x{count} {subject}: {event.message}")
         gap = self._describe_gap(place, "Event", namespace)
@@ -263,7 +264,8 @@ class EvidenceReader:
                 snapshot = await self._take_snapshot()
                 if self._is_live:
                     self._secret_values.update(await read_secret_values(snapshot, self._kubeconfig))
-                self._latest, self._taken = snapshot, time.monotonic()
+                self._latest = snapshot
+                self._taken = time.monotonic()
             return self._latest
 
     async def _find_cluster(self, name: str) -> ClusterSnapshot:
@@ -304,7 +306,8 @@ class EvidenceReader:
             obj = next((o for o in await self._list(cluster, kind, namespace, api_version) if o.name == name), None)
         if obj is not None:
             return obj
-        if gap := self._describe_gap(cluster, kind, namespace):
+        gap = self._describe_gap(cluster, kind, namespace)
+        if gap:
             raise BevelError(Code.USAGE, f"{kind} {name} is not recorded: {gap}.", remedy=_REDUCED)
         place = f"namespace {namespace}" if namespace else "the cluster"
         raise BevelError(Code.USAGE, f"There is no {kind} {name} in {place}.", remedy="" if self._is_live else _REDUCED)

@@ -125,7 +125,8 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
     """Check that the records say enough to change the network. `has_operator`: --as or -n is given. Raises BevelError."""
     from bevel_tui.operations.deploy.read_running_network import has_releases
 
-    network, found = deployed.network, deployed.found
+    network = deployed.network
+    found = deployed.found
     if not has_operator and found.has_several_operators():
         raise BevelError(
             Code.USAGE,
@@ -149,7 +150,8 @@ def list_operated(found: FoundNetwork) -> set[str]:
     """The organizations that the last deployment to any of the clusters that were found has managed there."""
     operated = set()
     for site in found.sites:
-        if text := site.history.last_inventory.get(NETWORK_KEY):
+        text = site.history.last_inventory.get(NETWORK_KEY)
+        if text:
             stored = parse_inventory(found.name, text)
             operated |= {each.name for each in stored.organizations if each.managed and each.cluster == site.cluster}
     return operated
@@ -159,7 +161,8 @@ def describe_unfinished(deployed: DeployedNetwork) -> str:
     """A sentence if the deployment of the stored preset is not complete. It names the changes, which may be the cause."""
     from bevel_tui.network.changed_fields import list_changed_fields
 
-    founding, network = deployed.found.founding, deployed.network
+    founding = deployed.found.founding
+    network = deployed.network
     if not is_unfinished(founding):
         return ""
     sentence = f"The deployment of the stored preset of {network.name} has not completed."

@@ -39,7 +39,8 @@ async def confirm_effects(
             if change.obstacle:
                 printer.line(f"  {change.cause}")
         judge_changes(preview.changes, exit_code=False)
-        notes, options = (*notes, *preview.notes), replace(options, shown=preview.shown)
+        notes = (*notes, *preview.notes)
+        options = replace(options, shown=preview.shown)
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
     return options
 
@@ -78,13 +79,15 @@ def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
     """
     _refuse_losses(changes, exit_code=exit_code)
     _refuse_impossible(changes)
-    if flags := " ".join(dict.fromkeys(f"--allow-destructive {change.needs}" for change in changes if change.needs)):
+    flags = " ".join(dict.fromkeys(f"--allow-destructive {change.needs}" for change in changes if change.needs))
+    if flags:
         raise BevelError(
             Code.DESTRUCTIVE,
             "This deployment is blocked because it would delete network data, revoke certificates or stop a part of the ledger.",
             remedy=f"Undo the change in the preset. If the change is intended, add: {flags}",
         )
-    if codes := ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle)):
+    codes = ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle))
+    if codes:
         raise BevelError(Code.NOT_ADMITTED, f"The clusters would reject a part of this deployment ({codes}).")
     return ExitCode.CHANGES if exit_code and changes else ExitCode.OK
 
@@ -105,7 +108,8 @@ def _refuse_losses(changes: Sequence[Change], *, exit_code: bool) -> None:
 
 
 def _refuse_impossible(changes: Sequence[Change]) -> None:
-    if hopeless := [change for change in changes if change.is_effect and change.group == "refuse" and not change.needs]:
+    hopeless = [change for change in changes if change.is_effect and change.group == "refuse" and not change.needs]
+    if hopeless:
         from bevel_tui.plan.decide.gate_table import IMPOSSIBLE
 
         raise BevelError(

@@ -162,7 +162,8 @@ def suggest_command(typed: str, commands: Iterable[str]) -> str | None:
     """
     import difflib
 
-    typed, known_commands = typed.lower(), list(commands)
+    typed = typed.lower()
+    known_commands = list(commands)
     if typed in _REMOVAL:
         return None
     close = difflib.get_close_matches(typed, known_commands, n=1)

@@ -71,7 +71,8 @@ class PlaceOrFormat(click.Path):
 
     def __init__(self, *formats: str, flag: str = "--file", file_okay: bool = True) -> None:
         super().__init__(path_type=Path, dir_okay=flag != "--file", file_okay=file_okay)
-        self._formats, self._flag = formats, flag
+        self._formats = formats
+        self._flag = flag
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         """A path; None for a format. Raises click's usage error for a format that the command lacks."""
@@ -93,7 +94,10 @@ def chosen_format() -> str | None:
 
 
 #: `--as`, `--context`, `--namespace` and `--domain` are kept here until `load_network` uses them
-_OWN, _CONTEXTS, _NAMESPACES, _DOMAINS = "own", "contexts", "namespaces", "domains"
+_OWN = "own"
+_CONTEXTS = "contexts"
+_NAMESPACES = "namespaces"
+_DOMAINS = "domains"
 #: seconds for a whole run without --timeout
 RUN_BUDGET = 3600.0
 #: the network that was found in the clusters is kept here
@@ -311,10 +315,12 @@ def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
 
     if _read_named(_DOMAINS):
         raise click.UsageError("--domain needs a preset file.")
-    found, has_operator = deployed.found, bool(_read_named(_OWN) or named_namespaces())
+    found = deployed.found
+    has_operator = bool(_read_named(_OWN) or named_namespaces())
     if ctx.info_name == "backup" and ctx.params["volumes"] == "none" and found.has_several_operators():
         # it only reads, so it saves all that was deployed to the clusters that this machine reaches
-        deployed, has_operator = deployed.with_all_operated(), True
+        deployed = deployed.with_all_operated()
+        has_operator = True
     ctx.meta[_FOUND] = deployed
     if "yes" in ctx.params:  # the command changes clusters
         refuse_uncertain_network(deployed, ctx.params.get("kubeconfig"), has_operator=has_operator)
@@ -412,7 +418,8 @@ def load_network(preset: str | None, *, decide: bool = True, local: bool = False
     from bevel_tui.network import shipped
     from bevel_tui.network.ownership import organizations_in
 
-    preset, own = require_preset(preset), _read_named(_OWN)
+    preset = require_preset(preset)
+    own = _read_named(_OWN)
     deployed = get_found_network()
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     if deployed is not None:
@@ -449,7 +456,8 @@ def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Networ
     from bevel_tui.cli.common.deployed_network import list_operated
     from bevel_tui.network.ownership import managed_organizations, seen_by
 
-    ctx, network = click.get_current_context(), seen_by(deployed.network, chosen)
+    ctx = click.get_current_context()
+    network = seen_by(deployed.network, chosen)
     operated = list_operated(deployed.found).intersection(managed_organizations(deployed.network))
     is_deployment = ctx.info_name in ("deploy", "close") or ctx.params.get("diff") or ctx.params.get("exit_code")
     if not is_deployment or not chosen or not chosen < operated:
@@ -489,7 +497,8 @@ def choose_scope(
     snapshot_file: Path | None, preset: str | None
 ) -> tuple[list[Network], tuple[str, ...], tuple[str, ...]]:
     """The networks, contexts and namespaces of a command that reads clusters or a snapshot. Raises BevelError and click.UsageError."""
-    contexts, namespaces = named_contexts(), named_namespaces()
+    contexts = named_contexts()
+    namespaces = named_namespaces()
     if snapshot_file is not None and (preset or contexts or namespaces):
         raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
     if preset is None or snapshot_file is not None:

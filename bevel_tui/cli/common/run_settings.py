@@ -83,6 +83,7 @@ def read_run_settings() -> dict[str, Any]:
     in_file = SettingsDefaults()
     settings = {}
     for name in ("charts", "gateway_charts", "timeout"):
-        if value := os.environ.get(f"BEVEL_TUI_{name.upper()}") or in_file.get(name):
+        value = os.environ.get(f"BEVEL_TUI_{name.upper()}") or in_file.get(name)
+        if value:
             settings[name] = Duration().convert(value, None, None) if name == "timeout" else value
     return settings

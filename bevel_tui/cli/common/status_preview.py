@@ -54,10 +54,12 @@ def _name_awaited(snapshot: Snapshot) -> str:
     if connecting or not snapshot.networks:
         return f"the API server of {join_names(connecting, most=3)}" if connecting else "the clusters"
     healths = [judge_health(snapshot, network) for network in snapshot.networks]
-    if unasked := [state for health in healths for state in health.nodes if state.unasked and not state.answers]:
+    unasked = [state for health in healths for state in health.nodes if state.unasked and not state.answers]
+    if unasked:
         return f"{name_nodes(unasked)} to respond"
     checked = {check.cluster for check in snapshot.checks}
-    if unchecked := [cluster.cluster for cluster in snapshot.clusters if cluster.cluster not in checked]:
+    unchecked = [cluster.cluster for cluster in snapshot.clusters if cluster.cluster not in checked]
+    if unchecked:
         return f"the reachability checks in {join_names(unchecked, most=3)}"
     return "logs and measurements"
 

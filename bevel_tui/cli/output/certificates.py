@@ -44,7 +44,8 @@ def text(printer: TextStream, expiry: Expiry, within: float | None) -> None:
 
 
 def _count_expiring(expiry: Expiry, within: float) -> str:
-    expiring, total = expiry.within(within), plural(len(expiry.certificates), "certificate")
+    expiring = expiry.within(within)
+    total = plural(len(expiry.certificates), "certificate")
     later = [certificate for certificate in expiry.certificates if certificate not in expiring]
     outlook = f" The next certificate expires on {format_day(later[0].not_after)}." if later else ""
     return f"{len(expiring)} of {total} expire within {within / 86400:g} days.{outlook}"

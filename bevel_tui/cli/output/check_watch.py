@@ -38,7 +38,9 @@ class CheckWatcher:
     def round(self, results: Sequence[CheckResult], *, simulated: Sequence[str] = ()) -> None:
         """Print the results of a round: all of the first one, later only changes."""
         current = {(r.id, r.cluster, r.target, r.vantage): r for r in results}
-        previous, self._known, self._trouble = self._known, current, ""
+        previous = self._known
+        self._known = current
+        self._trouble = ""
         if previous is None:
             checks.text(self._printer, results, simulated=simulated, wide=self._wide)
             return

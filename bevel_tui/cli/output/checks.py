@@ -29,7 +29,8 @@ _ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
 #: lines of a small terminal that remain beside the Ledger line, the counts and the shell's prompt
 _SCREEN = 18
 #: the most lines of the table, with and without a failure
-_SHORT_TABLE, _LONG_TABLE = 8, 14
+_SHORT_TABLE = 8
+_LONG_TABLE = 14
 #: the most facts of evidence for one problem
 _EVIDENCE = 3
 
@@ -83,11 +84,13 @@ def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Ca
     for problem in shown:  # the lines that remain go to the evidence, which often holds the reason
         evidence: list[str] = []
         for fact in problem.evidence[:_EVIDENCE]:
-            if (needed := len(wrap(canvas, f"  | {fact}", hang=4))) <= room or (problem is shown[0] and not evidence):
+            needed = len(wrap(canvas, f"  | {fact}", hang=4))
+            if needed <= room or (problem is shown[0] and not evidence):
                 evidence.append(fact)
                 room -= needed
         printer.problem(replace(problem, evidence=tuple(evidence)))
-    if hidden := len(problems) - len(shown):
+    hidden = len(problems) - len(shown)
+    if hidden:
         printer.line((f"  and {plural(hidden, 'more problem')}", "bold"))
 
 
@@ -177,7 +180,8 @@ def print_matrix(printer: TextStream, results: Sequence[CheckResult]) -> None:
     heads = columns
     printer.line(("Between the clusters", "bold"))
     if first + 2 + (width + 2) * len(columns) > 100:
-        heads, width = [f"[{number}]" for number in range(1, len(columns) + 1)], 11
+        heads = [f"[{number}]" for number in range(1, len(columns) + 1)]
+        width = 11
         printer.line("  " + "  ".join(f"{head} {name}" for head, name in zip(heads, columns, strict=True)))
     printer.line(f"  {'from / to':<{first}}  " + "".join(f"{head:<{width}}" for head in heads).rstrip())
     for row, states in matrix.items():

@@ -26,7 +26,8 @@ def choose(
     The live view needs a terminal on both stdout and stderr that can move its cursor. Progress goes to stderr, JSON
     lines go to stdout. NO_COLOR only removes the colours.
     """
-    out, err = stdout or sys.stdout, stderr or sys.stderr
+    out = stdout or sys.stdout
+    err = stderr or sys.stderr
     env = os.environ if environ is None else environ
     if output == "jsonl":
         from bevel_tui.cli.output.jsonl import JsonLines

@@ -21,7 +21,8 @@ from bevel_tui.views.problems import list_paragraphs
 from bevel_tui.views.state_labels import few, plural
 
 #: without `-o wide`, the most causes with their fix, and the most with one line
-_EXPLAINED, _LISTED = 3, 5
+_EXPLAINED = 3
+_LISTED = 5
 
 
 def to_json(

@@ -57,7 +57,8 @@ def _conclusion(answers: Sequence[Answer]) -> str:
     if bad:
         return f"{plural(bad, 'problem')} to fix before you deploy."
     warnings = [answer for answer in answers if answer.status == "warning"]
-    if topics := [*dict.fromkeys(answer.topic for answer in warnings if answer.subject != "contexts")]:
+    topics = [*dict.fromkeys(answer.topic for answer in warnings if answer.subject != "contexts")]
+    if topics:
         return f"Before you deploy, read the warnings about {join_names(topics)}."
     if warnings:
         return "This machine is ready, but no cluster is configured."

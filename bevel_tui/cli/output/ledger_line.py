@@ -12,7 +12,8 @@ from bevel_tui.views.state_labels import clean
 
 def print_ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:
     """Print whether the ledger works; nothing if no node was asked."""
-    if (line := ledger(results)) is not None:
+    line = ledger(results)
+    if line is not None:
         printer.line(("Ledger", "bold"), "  ", printer.sign(choose_ledger_state(line)), clean(line.summary), hang=10)
 
 

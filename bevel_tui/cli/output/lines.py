@@ -120,7 +120,8 @@ class LineRenderer(Renderer):
     def _step_started(self, event: events.StepStarted) -> None:
         if event.kind in _QUIET and event.attempt == 1:
             return
-        step, text = self.view.steps[event.step], self._label(event.step)
+        step = self.view.steps[event.step]
+        text = self._label(event.step)
         if event.release:
             text = f"{event.kind} {text}" + (f" in {event.namespace}" if event.namespace else "")
             text += f" (chart {step.chart})" if step.chart else ""
@@ -242,7 +243,8 @@ class LineRenderer(Renderer):
         self._report(event, ("rollback", style("warning")), text)
 
     def _held(self, event: events.RunHeld) -> None:
-        if names := few([self._label(name) for name in event.steps]):
+        names = few([self._label(name) for name in event.steps])
+        if names:
             text = f"all other steps have finished; retry these steps, or end the run: {names}"
             self._report(event, ("held", style("warning")), text)
 

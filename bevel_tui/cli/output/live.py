@@ -25,7 +25,8 @@ from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
 
 #: the view does not use more of a large terminal: cells, and lines for the table of steps
-_WIDEST, _MOST_STEPS = 110, 11
+_WIDEST = 110
+_MOST_STEPS = 11
 
 
 def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
@@ -41,7 +42,8 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     lines = [canvas.fit(("bevel-tui ", "bold"), subject, ("  simulated" if view.simulated else "", "yellow"))]
     lines += draw_progress(view, now, within(2))
     needs = draw_needs(view, within(0), now)
-    if (room := canvas.height - len(lines) - max(len(needs), 3)) >= 2:
+    room = canvas.height - len(lines) - max(len(needs), 3)
+    if room >= 2:
         lines += draw(describe_run(view), within(room)).lines
     lines += needs
     lines += list_activity(view, now, within(min(_MOST_STEPS, canvas.height - len(lines))))

@@ -25,7 +25,8 @@ from bevel_tui.views.state_labels import clean, glyph, plural
 
 #: rows for the lists, on a terminal that also shows the verdict and the shell's next prompt
 _ROWS = 18
-_WIDTH, _LABEL = 80, 10
+_WIDTH = 80
+_LABEL = 10
 #: only a network with more organizations than this may have addresses left out
 _ADDRESSES = 8
 _LOSSES = ("nodes-remove", "data-deleted")

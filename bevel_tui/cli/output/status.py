@@ -86,7 +86,8 @@ def _print_network(
     print_ledger_line(printer, list_ledger_lines(snapshot))
     _print_causes(printer, diagnosis)
     _print_changes(printer, snapshot, diagnosis)
-    if losses := list_node_losses(snapshot, network):
+    losses = list_node_losses(snapshot, network)
+    if losses:
         count = f"{len(losses)} Kubernetes nodes are single points of failure; -o wide names them"
         if len(losses) == 1:
             count = "a Kubernetes node is a single point of failure; -o wide names it"
@@ -104,7 +105,8 @@ def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState
 
 def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
     """One line with the first cause, so that nothing is red without it."""
-    if groups := group_by_cause(diagnosis.roots):
+    groups = group_by_cause(diagnosis.roots)
+    if groups:
         first = groups[0][0]
         sign = printer.sign(first.severity)
         more = f" ({plural(len(groups) - 1, 'more problem')})" if groups[1:] else ""
@@ -112,7 +114,8 @@ def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
 
 
 def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
-    if changes := describe_harmless_changes(snapshot, diagnosis):
+    changes = describe_harmless_changes(snapshot, diagnosis)
+    if changes:
         printer.line(("Changed", "bold"), " ", changes, hang=8)
 
 

@@ -116,7 +116,8 @@ def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinishe
     # the error of a refusal has the details, such as the output of a build
     failed = [] if refused(finished) else view.list_steps(*BAD)
     for step in failed:
-        name, outcome = f"{step.cluster}/{view.name(step)}", f"  {word(step.state)} after {duration(step.duration)}"
+        name = f"{step.cluster}/{view.name(step)}"
+        outcome = f"  {word(step.state)} after {duration(step.duration)}"
         printer.begin_section(printer.sign(step.state), (name, "bold"), outcome)
         for problem in list_step_problems(step):
             _print_cause(printer, problem)
@@ -149,7 +150,8 @@ def _print_group(printer: TextStream, endpoints: Sequence[EndpointSummary]) -> N
     note = "" if is_exposed else " (inside the cluster only)"
     printer.line(f"  {endpoints[0].cluster}, {endpoints[0].organization}{note}")
     names = [name_endpoint(endpoint) for endpoint in endpoints]
-    name_width, url_width = max(map(len, names)), max(len(endpoint.url) for endpoint in endpoints)
+    name_width = max(map(len, names))
+    url_width = max(len(endpoint.url) for endpoint in endpoints)
     for name, endpoint in zip(names, endpoints, strict=True):
         address = f"{endpoint.url:<{url_width}}  (inside only)" if is_exposed and not endpoint.exposed else endpoint.url
         printer.line(f"    {name:<{name_width}}  {address}")

@@ -61,6 +61,7 @@ class TransientLines:
         self._live.start(refresh=bool(self._text))
 
     def _erase(self) -> None:
-        live, self._live = self._live, None
+        live = self._live
+        self._live = None
         if live is not None:
             live.stop()

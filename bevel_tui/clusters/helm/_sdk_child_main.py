@@ -121,7 +121,8 @@ def _answer_request(request: dict[str, Any], parent: Input) -> dict[str, object]
 
 
 def _carry_out(native: Any, config: Any, context: Any, request: dict[str, Any]) -> int | None:
-    verb, release = request["verb"], request["release"]
+    verb = request["verb"]
+    release = request["release"]
     options: dict[str, object] = {
         "timeout_seconds": request["hook_timeout"],
         "wait": "hookOnly",

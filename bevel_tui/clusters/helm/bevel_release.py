@@ -96,7 +96,8 @@ class BevelSource:
             f"Check the connection and your proxy (HTTPS_PROXY). Or download {self._release.addresses[0]} on another "
             "machine, and specify the file with --charts."
         )
-        code, message = Code.CHART_MISSING, f"The charts of Bevel {self._release.tag} could not be downloaded."
+        code = Code.CHART_MISSING
+        message = f"The charts of Bevel {self._release.tag} could not be downloaded."
         for address in self._release.addresses:
             try:
                 charts = self._read_checked(ArchiveSource(address, partial(get_with_progress, address, self._report)))
@@ -104,7 +105,8 @@ class BevelSource:
                 reasons.append(str(error))
                 remedy = error.remedy or remedy
             except ValueError as error:
-                code, message = Code.CHART_DIFFERS, f"The download is not Bevel {self._release.tag}, and was not used."
+                code = Code.CHART_DIFFERS
+                message = f"The download is not Bevel {self._release.tag}, and was not used."
                 reasons.append(f"{address}: {error}")
             else:
                 files = {f"{name}/{path}": content for name, tree in charts.items() for path, content in tree.items()}

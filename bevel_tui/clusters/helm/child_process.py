@@ -115,7 +115,8 @@ async def reap(process: asyncio.subprocess.Process) -> None:
 
 async def _read_lines(process: asyncio.subprocess.Process, on_line: Callable[[str], None]) -> tuple[bytes, bytes]:
     """Like `communicate`. It reads pieces, because `readline` refuses long lines."""
-    output, begun_line = bytearray(), b""
+    output = bytearray()
+    begun_line = b""
     while process.stdout is not None and (piece := await process.stdout.read(1 << 16)):
         output += piece
         *lines, begun_line = (begun_line + piece).split(b"\n")

@@ -83,7 +83,8 @@ def split_stderr(text: str) -> tuple[str, tuple[str, ...]]:
     error: list[str] = []
     warnings: list[str] = []
     for line in text.splitlines():
-        if match := _SLOG.search(line):
+        match = _SLOG.search(line)
+        if match:
             # Helm 4 logs some of its own warnings at level INFO.
             message = _error_message(match)
             if match["level"] in {"WARN", "ERROR"} or _WARNING.match(message):

@@ -30,7 +30,8 @@ class GuardedDriver:
 
 def require_permits(operation: HelmOperation) -> None:
     """Raises BevelError(DESTRUCTIVE) unless the permit in use allows all that an operation may do."""
-    subject, place = f"release {operation.release}", (operation.context, operation.namespace)
+    subject = f"release {operation.release}"
+    place = (operation.context, operation.namespace)
     if operation.verb in {"install", "upgrade", "rollback"}:
         require_permit("create", subject, *place)
     if operation.verb == "uninstall":

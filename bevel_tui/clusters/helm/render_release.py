@@ -14,7 +14,8 @@ from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, Secre
 from bevel_tui.records.trees import map_leaves
 
 #: plain words, because charts put values into YAML without quotes
-SECRET, UNKNOWN = "masked", "unknown"
+SECRET = "masked"  # noqa: S105 - a name, not a secret
+UNKNOWN = "unknown"
 
 
 async def render_release(step: ReleaseStep, charts: ReleaseCharts, driver: HelmDriver) -> tuple[Object, ...]:

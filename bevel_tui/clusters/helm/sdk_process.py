@@ -66,7 +66,9 @@ class SdkProcess:
         Returns the reply (incomplete if the process died), the output on stderr, and whether this function killed the
         process because it did not stop.
         """
-        stdin, stdout, stderr = self._process.stdin, self._process.stdout, self._process.stderr
+        stdin = self._process.stdin
+        stdout = self._process.stdout
+        stderr = self._process.stderr
         if stdin is None or stdout is None or stderr is None:
             raise RuntimeError("the worker was started without pipes")
         reading = asyncio.create_task(gather_or_stop(stdout.readline(), _read_until_end(stderr)))

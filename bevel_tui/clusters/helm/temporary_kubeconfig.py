@@ -67,7 +67,8 @@ async def _serve_credentials(credentials: Credentials, folder: Path) -> AsyncIte
     """Yield the `exec` section of a plugin that gets its answers from here."""
     # client-go keeps a plugin's answer by its arguments, and a process of the SDK serves several contexts
     paths = [folder / f"{name}-{secrets.token_hex(4)}" for name in ("questions", "answers")]
-    loop, questions = asyncio.get_running_loop(), asyncio.StreamReader()
+    loop = asyncio.get_running_loop()
+    questions = asyncio.StreamReader()
     async with contextlib.AsyncExitStack() as stack:
         for path in paths:
             os.mkfifo(path, 0o600)
@@ -82,7 +83,8 @@ async def _serve_credentials(credentials: Credentials, folder: Path) -> AsyncIte
 
 
 async def _answer(questions: asyncio.StreamReader, answers: BinaryIO, credentials: Credentials) -> None:
-    given, ends = None, 0
+    given = None
+    ends = 0
     while await questions.readline():
         try:
             # client-go asks again before the expiry only after a server has refused the credential

@@ -156,13 +156,15 @@ class KubeClient(Transport):
         """Create an object. Raises ApiError 409 with reason AlreadyExists if it exists."""
         view = KubeObject(obj)
         find_result = None if "generateName" in view.meta else partial(self._find_written, obj)
-        path, query = await self.path(view.ref, named=False), {"fieldManager": self.manager}
+        path = await self.path(view.ref, named=False)
+        query = {"fieldManager": self.manager}
         response: MutableObject = await self.request("POST", path, body=obj, query=query, find_result=find_result)
         return response
 
     async def try_create(self, obj: Object) -> MutableObject:
         """Like `create`, as a dry run: the server admits and completes the object, but stores nothing."""
-        path, query = await self.path(KubeObject(obj).ref, named=False), {"fieldManager": self.manager, "dryRun": "All"}
+        path = await self.path(KubeObject(obj).ref, named=False)
+        query = {"fieldManager": self.manager, "dryRun": "All"}
         response: MutableObject = await self.request("POST", path, body=obj, query=query, find_result=_find_nothing)
         return response
 
@@ -191,7 +193,8 @@ class KubeClient(Transport):
         self, ref: ObjectRef, body: object, *, kind: PatchType = "merge", subresource: str | None = None
     ) -> MutableObject:
         """Patch an object or its subresource (``status``, ``scale``)."""
-        path, query = _add_subresource(await self.path(ref), subresource), {"fieldManager": self.manager}
+        path = _add_subresource(await self.path(ref), subresource)
+        query = {"fieldManager": self.manager}
         response: MutableObject = await self.request("PATCH", path, body=body, query=query, content_type=_PATCH[kind])
         return response
 
@@ -220,7 +223,8 @@ class KubeClient(Transport):
         stored = await self.get(ref) if ref.name else None  # a review has no name, and is not stored
         if stored is None:
             return None
-        ours, theirs = _select_content(obj), _select_content(stored)
+        ours = _select_content(obj)
+        theirs = _select_content(stored)
         return stored if _is_part_of(ours, theirs) and (not is_whole or _is_part_of(theirs, ours)) else None
 
     async def _find_deleted(self, ref: ObjectRef, uid: str | None) -> MutableObject | None:
@@ -332,7 +336,8 @@ class KubeClient(Transport):
         is_synced = False
         while True:
             items, version = await self._list(selection)
-            former_objects, known_objects = known_objects, {identify(obj): obj for obj in items}
+            former_objects = known_objects
+            known_objects = {identify(obj): obj for obj in items}
             for difference in _compare_lists(former_objects, known_objects):
                 yield difference
             if not is_synced:
@@ -363,7 +368,8 @@ class KubeClient(Transport):
                     await _require_stream(response, silent)
                     async for line in response.content:
                         change, obj = _parse_event(line)
-                        version, silent = obj["metadata"]["resourceVersion"], 0
+                        version = obj["metadata"]["resourceVersion"]
+                        silent = 0
                         if change != "BOOKMARK":
                             yield change, obj
             except (aiohttp.ClientError, OSError, TimeoutError, ValueError):

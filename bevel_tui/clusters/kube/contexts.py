@@ -214,7 +214,8 @@ def read(explicit: str | None = None) -> Kubeconfig:
         }
         for key, body in file_entries.items():
             if key not in entries:
-                entries[key], sources[key] = body, path
+                entries[key] = body
+                sources[key] = path
         hidden += _find_hidden_contexts(file_entries, entries, sources, path)
     contexts = tuple(_build_context(key[1], entries, sources[key]) for key in entries if key[0] == "contexts")
     return Kubeconfig(tuple(files), current, contexts, sources, entries, tuple(hidden), explicit)
@@ -271,7 +272,8 @@ def _read_one(path: Path, *, required: bool) -> JsonView | None:
 def _require_kubeconfig(document: object, path: Path) -> JsonView:
     if not isinstance(document, dict):
         raise BevelError(Code.KUBECONFIG, f"The file {path} is not a kubeconfig: it does not contain a mapping.")
-    version, kind = document.get("apiVersion") or "v1", document.get("kind") or "Config"
+    version = document.get("apiVersion") or "v1"
+    kind = document.get("kind") or "Config"
     if (version, kind) != ("v1", "Config"):
         raise BevelError(
             Code.KUBECONFIG,
@@ -356,7 +358,8 @@ def _read_entries(document: JsonView, section: str, path: Path) -> dict[str, Jso
         name = entry.get("name") or "" if isinstance(entry, dict) else None
         if not isinstance(name, str):
             raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} has an entry without a name in {section}.")
-        if wrong_types := list(_find_wrong_types(entry.get(body), _TYPES[body])):
+        wrong_types = list(_find_wrong_types(entry.get(body), _TYPES[body]))
+        if wrong_types:
             key, kind = wrong_types[0]
             subject = f"{key} of {section} entry {name!r}" if key else f"{section} entry {name!r}"
             raise BevelError(Code.KUBECONFIG, f"In the kubeconfig {path}, {subject} is not a {kind}.")
@@ -392,7 +395,8 @@ def _find_wrong_types(value: object, expected: object, key: str = "") -> Iterato
 
 
 def _make_paths_absolute(stated: JsonView, section: str, path: Path) -> JsonView:
-    body, base = dict(stated.json), path.absolute().parent
+    body = dict(stated.json)
+    base = path.absolute().parent
     for key in _PATHS.get(section, ()):
         if stated.flag(key):
             body[key] = str(base / stated[key])

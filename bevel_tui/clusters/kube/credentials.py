@@ -120,7 +120,8 @@ class Credentials:
 
     def _read_user_again(self) -> None:
         """Take over the user's entry and files, which another program may have renewed. The cluster stays the same."""
-        entry, former = self.entry, self._stored
+        entry = self.entry
+        former = self._stored
         with contextlib.suppress(BevelError):
             newer = validate_context.find_usable_entry(read(self._explicit), self.context)
             if newer.cluster["server"] == entry.cluster["server"]:
@@ -203,7 +204,8 @@ def _read_token(user: JsonView, context: str) -> str | None:
     path = user.get("tokenFile")
     if path:
         try:
-            if text := read_text(Path(path), MIB).strip():
+            text = read_text(Path(path), MIB).strip()
+            if text:
                 return text
             reason = "is empty"
         except OSError as error:
@@ -224,7 +226,8 @@ def _read_client_certificate(user: JsonView) -> Pair | None:
 
 def _read_data(body: JsonView, key: str) -> bytes | None:
     """Return the data in the entry, or in the file that it refers to. Raises OSError, ValueError."""
-    inline, path = body.get(f"{key}-data"), body.get(key)
+    inline = body.get(f"{key}-data")
+    path = body.get(key)
     if inline:
         try:  # like Go, accept line ends, but no spaces
             return base64.b64decode(re.sub(r"[\r\n]", "", inline), validate=True)

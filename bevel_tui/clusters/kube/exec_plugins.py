@@ -25,7 +25,8 @@ from bevel_tui.records.text.bounded_parsers import load_json, load_yaml
 
 _RELOGIN = "Log in again with your provider's tool (aws sso login, gcloud auth login, az login...)."
 #: bytes of a plugin's answer and of its text that are kept
-_MAX_ANSWER, _MAX_TEXT = 1 << 20, 2000
+_MAX_ANSWER = 1 << 20
+_MAX_TEXT = 2000
 #: seconds for the rest of its text after its end
 _LAST_TEXT = 0.3
 
@@ -128,7 +129,8 @@ class PluginRun(asyncio.SubprocessProtocol):
             finally:
                 process.close()
                 await self._exited.wait()
-        if code := process.get_returncode():
+        code = process.get_returncode()
+        if code:
             raise self._fail(*self.list_last_lines() or (f"it exited with code {code}",))
         try:
             return _read_credential(self._answer, str(self._plugin.config["apiVersion"]))
@@ -136,7 +138,8 @@ class PluginRun(asyncio.SubprocessProtocol):
             raise self._fail(str(error)) from None
 
     async def _start(self, is_interactive: bool) -> asyncio.SubprocessTransport:
-        command, config = self._plugin.command, self._plugin.config
+        command = self._plugin.command
+        config = self._plugin.config
         try:
             process, _ = await asyncio.get_running_loop().subprocess_exec(
                 lambda: self,
@@ -196,7 +199,8 @@ def _read_credential(answer: bytes, version: str) -> Credential:
     """Raises ValueError with the reason, which never quotes the answer."""
     try:
         document = _parse_answer(answer.decode())
-        status, answered_version = document["status"], document["apiVersion"]
+        status = document["status"]
+        answered_version = document["apiVersion"]
         token, certificate, key = map(status.get, ("token", "clientCertificateData", "clientKeyData"))
         until = status.get("expirationTimestamp")
         expires = datetime.datetime.fromisoformat(until).timestamp() if until else float("inf")

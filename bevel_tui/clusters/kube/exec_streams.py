@@ -56,7 +56,8 @@ class ExecStream:
                 self._closed = True
                 self._check_exit_status()
                 break
-            channel, data = message.data[0], message.data[1:]
+            channel = message.data[0]
+            data = message.data[1:]
             if channel == _STDOUT and data:
                 return bytes(data)
             if channel == _STDERR:

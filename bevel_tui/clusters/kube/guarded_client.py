@@ -16,7 +16,8 @@ from bevel_tui.records.steps import ObjectRef
 _CONTAINERS = frozenset({"Namespace", "PersistentVolumeClaim", "PersistentVolume", "CustomResourceDefinition"})
 _HELM_RECORD = "sh.helm.release.v1."
 #: Secrets whose creation changes no identity in the ledger: a type, and the name of the account that sends transactions
-_REGISTRY_LOGIN, _ACCOUNT = "kubernetes.io/dockerconfigjson", "bevel-account"
+_REGISTRY_LOGIN = "kubernetes.io/dockerconfigjson"
+_ACCOUNT = "bevel-account"
 
 
 class GuardedClient(CachingClient):

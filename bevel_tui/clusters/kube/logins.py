@@ -30,14 +30,18 @@ from bevel_tui.tasks import run_tasks
 log = logging.getLogger(__name__)
 
 #: seconds after which a plugin is assumed to be waiting for a person, without and with output
-SLOW, SLOW_WITH_TEXT = 10.0, 2.0
+SLOW = 10.0
+SLOW_WITH_TEXT = 2.0
 #: seconds for a login without a terminal, and with one; device codes are valid for 15 minutes
-UNATTENDED_LIMIT, TERMINAL_LIMIT = 120.0, 900.0
+UNATTENDED_LIMIT = 120.0
+TERMINAL_LIMIT = 900.0
 #: seconds before the expiry at which a credential is renewed
 EARLY = 60.0
 #: seconds until a plugin runs again: after a quick failure; after a credential that no server has accepted; after an
 #: unfinished login. The last doubles each time, so that a night opens few browser tabs.
-AFTER_FAILURE, AFTER_REFUSAL, AFTER_UNFINISHED = 2.0, 30.0, 120.0
+AFTER_FAILURE = 2.0
+AFTER_REFUSAL = 30.0
+AFTER_UNFINISHED = 120.0
 #: most runs of one program at a time, after it has answered without a person
 _RUNS_AT_ONCE = 4
 FINISH_LOGIN = (
@@ -71,7 +75,8 @@ class _LoopState:
 
     def stop_limits(self) -> None:
         for limit in self.limits:
-            if (when := limit.when()) is not None and not limit.expired():
+            when = limit.when()
+            if when is not None and not limit.expired():
                 self.limits[limit] = when - asyncio.get_running_loop().time()
                 limit.reschedule(None)
 
@@ -153,7 +158,8 @@ class Login:
     def refuse(self, credential: Credential) -> None:
         """Note that a server has refused a credential, so that `get` renews it."""
         if credential is self._credential and (credential.is_accepted or time.time() >= self._trusted_until):
-            self._credential, self._trusted_until = None, time.time() + AFTER_REFUSAL
+            self._credential = None
+            self._trusted_until = time.time() + AFTER_REFUSAL
             self._due = self._due if self._failure else 0.0
 
     async def log_in(self) -> None:
@@ -233,7 +239,8 @@ class Login:
 
     async def _run(self, attempt: _Attempt) -> None:
         """Run the plugin in its turn, and store the result."""
-        state, program = _get_loop_state(), self._plugin.command
+        state = _get_loop_state()
+        program = self._plugin.command
         turns = state.turns.setdefault(program, asyncio.Semaphore(1))
         if not attempt.is_chosen:
             await asyncio.sleep(0.05)  # the current context goes first
@@ -273,19 +280,23 @@ class Login:
             self._note_failure(self._describe_unfinished(*error.details) if attempt.slow.is_set() else error)
 
     def _keep(self, credential: Credential) -> None:
-        now, former = time.time(), self._credential
+        now = time.time()
+        former = self._credential
         if credential.expires <= now:  # the clocks differ, so only the server can tell
             credential.expires = now + SLOW
         # a plugin with a cache repeats its credential until the very end
         is_repeated = former is not None and (former.token, former.pair) == (credential.token, credential.pair)
         self._due = credential.expires - (0.0 if is_repeated else min(EARLY, (credential.expires - now) / 4))
-        self._credential, self._failure, self._pause = credential, None, AFTER_UNFINISHED
+        self._credential = credential
+        self._failure = None
+        self._pause = AFTER_UNFINISHED
         self._was_handed_over = False
         if former is not None:  # no refusal has led to this one
             self._trusted_until = 0.0
 
     def _note_failure(self, error: AccessError) -> None:
-        self._failure, self._due = error, time.time() + AFTER_FAILURE
+        self._failure = error
+        self._due = time.time() + AFTER_FAILURE
         if error.state == "login":
             self._due, self._pause = time.time() + self._pause, self._pause * 2
 

@@ -69,7 +69,8 @@ class HttpClient(RESTClientObject):
 
     async def close(self) -> None:
         """Close all connections. A later request opens new ones."""
-        session, self.pool_manager = self.pool_manager, None
+        session = self.pool_manager
+        self.pool_manager = None
         if session is not None:
             await session.close()
 

@@ -73,7 +73,8 @@ async def _request_tokens(config: Mapping[str, str]) -> JsonView:
 
     issuer = config["idp-issuer-url"].removesuffix("/")
     form = {"grant_type": "refresh_token", "refresh_token": config["refresh-token"]}
-    name, secret = config["client-id"], config.get("client-secret") or ""
+    name = config["client-id"]
+    secret = config.get("client-secret") or ""
     try:
         tls = client_context(_read_authority(config))
         provider_settings = await _request_json(tls, f"{issuer}/.well-known/openid-configuration")
@@ -104,7 +105,8 @@ async def _request_json(
 
 
 def _read_authority(config: Mapping[str, str]) -> bytes | None:
-    inline, path = config.get("idp-certificate-authority-data"), config.get("idp-certificate-authority")
+    inline = config.get("idp-certificate-authority-data")
+    path = config.get("idp-certificate-authority")
     if inline:
         return base64.b64decode(inline)
     return read_bytes(Path(path), 16 * MIB) if path else None

@@ -19,7 +19,8 @@ if TYPE_CHECKING:
     from aiohttp import ClientWebSocketResponse, web
 
 PROTOCOLS = ("v4.channel.k8s.io",)
-DATA, ERROR = b"\0", b"\1"
+DATA = b"\0"
+ERROR = b"\1"
 
 
 @contextlib.asynccontextmanager

@@ -45,7 +45,8 @@ def of_environment(url: str, environ: Mapping[str, str] | None = None) -> str | 
     """
     environ = os.environ if environ is None else environ
     parts = urlsplit(url)
-    scheme, host = parts.scheme.lower(), _to_ascii(parts.hostname or "")
+    scheme = parts.scheme.lower()
+    host = _to_ascii(parts.hostname or "")
     proxy = _read_variable(environ, f"{scheme}_proxy") if scheme in _PORTS else ""
     if not proxy or (scheme == "http" and environ.get("REQUEST_METHOD")):  # a CGI script's HTTP_PROXY is a header
         return None
@@ -110,7 +111,8 @@ async def send_request(
     """Send one request through the environment's proxy. The `options` are aiohttp's, and so are the errors."""
     import aiohttp
 
-    proxy, timeout = of_environment(url), aiohttp.ClientTimeout(total=seconds)
+    proxy = of_environment(url)
+    timeout = aiohttp.ClientTimeout(total=seconds)
     async with (
         aiohttp.ClientSession(connector=make_connector(proxy, tls=tls), timeout=timeout) as session,
         session.request(method, url, proxy=for_request(proxy), **options) as response,

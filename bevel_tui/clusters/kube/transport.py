@@ -45,7 +45,10 @@ class _FailedAttempt(Exception):  # noqa: N818 - it says what happened
     """One attempt of a request has failed. `is_uncertain`: the server may have carried it out."""
 
     def __init__(self, error: ApiError, pause: float, *, is_uncertain: bool, is_timeout: bool = False) -> None:
-        self.error, self.pause, self.is_uncertain, self.is_timeout = error, pause, is_uncertain, is_timeout
+        self.error = error
+        self.pause = pause
+        self.is_uncertain = is_uncertain
+        self.is_timeout = is_timeout
 
 
 class Transport:
@@ -148,7 +151,8 @@ class Transport:
         """Open a WebSocket to a pod's subresource, with one of the subprotocols. Raises ApiError."""
         import aiohttp
 
-        credential, url = await self.authorize(), self._build_url(path, query)
+        credential = await self.authorize()
+        url = self._build_url(path, query)
         for may_renew in (True, False):
             try:
                 # the query is not logged, because it has the command of an exec
@@ -257,7 +261,8 @@ def _describe_error(error: BaseException) -> ApiError:
         cause = getattr(error.certificate_error, "verify_message", error.certificate_error)
         return ApiError(0, UNTRUSTED, f"the certificate of {error.host}:{error.port} is not trusted: {cause}")
     if isinstance(error, aiohttp.ClientConnectorError) and error.os_error.errno is not None:
-        number, reason = error.os_error.errno, error.os_error.strerror or ""
+        number = error.os_error.errno
+        reason = error.os_error.strerror or ""
         # asyncio puts the address in place of the reason; errors of name resolution have their own numbers
         message = f"{error.host}:{error.port}: {os.strerror(number) if number > 0 else reason}"
     return ApiError(0, "Unreachable", message)

@@ -46,7 +46,8 @@ def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
     Raises BevelError(CONTEXT_UNKNOWN), or BevelError(KUBECONFIG) with the first reason why they cannot use it.
     """
     context = kubeconfig.context(name)
-    if lacking := kubeconfig.lacks(context):
+    lacking = kubeconfig.lacks(context)
+    if lacking:
         raise BevelError(
             Code.KUBECONFIG,
             f"The context {name!r} refers to {lacking}.",
@@ -110,7 +111,8 @@ def _check_client_certificate(user: JsonView) -> Reasons:
 
 
 def _check_login(user: JsonView) -> Reasons:
-    has_plugin, has_provider = user.get("exec") is not None, user.get("auth-provider") is not None
+    has_plugin = user.get("exec") is not None
+    has_provider = user.get("auth-provider") is not None
     if has_plugin and has_provider:
         yield "has both an exec plugin and an auth-provider", "Delete the auth-provider."
     elif has_plugin:
@@ -123,7 +125,8 @@ def _check_exec_plugin(plugin: JsonView) -> Reasons:
     for key in ("command", "apiVersion"):
         if not plugin.flag(key):
             yield f"logs in with an exec plugin that does not specify {key}", CORRECT_ENTRY
-    version, command = plugin["apiVersion"], plugin["command"]
+    version = plugin["apiVersion"]
+    command = plugin["command"]
     if not all(variable.flag("name") for variable in plugin.parts("env")):
         yield "logs in with an exec plugin that has an unnamed variable in `env`", CORRECT_ENTRY
     if version not in EXEC_VERSIONS:

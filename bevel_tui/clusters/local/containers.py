@@ -71,7 +71,8 @@ async def _bring_up(
     existing = await engine.list_containers()
     complete = [name for name, cluster in local.clusters.items() if cluster.address and cluster.node in existing]
     missing = [cluster.name for cluster in network.clusters if cluster.name not in complete]
-    if lost := [name for name in missing if local.clusters[name].address]:
+    lost = [name for name in missing if local.clusters[name].address]
+    if lost:
         report(f"warning: {engine.name} no longer has {_name_clusters(lost)}. A new cluster has no keys and no ledger.")
     if missing and limit_warning:
         report(f"warning: {limit_warning}")
@@ -212,7 +213,8 @@ async def _start_registry(engine: Engine, local: LocalNetwork, *, exists: bool) 
 
 
 async def _create_cluster(engine: Engine, local: LocalNetwork, name: str, registry_address: str) -> None:
-    cluster, network = local.clusters[name], local.container_network
+    cluster = local.clusters[name]
+    network = local.container_network
     cluster.address = None
     local_networks.save(local)
     await _delete_cluster(engine, local, cluster)  # an interrupted call leaves a node that kind cannot complete

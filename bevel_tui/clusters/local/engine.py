@@ -25,7 +25,8 @@ from bevel_tui.records.preset_problem import printable
 #: kind's own variable for the choice of an engine
 ENGINE_VARIABLE = "KIND_EXPERIMENTAL_PROVIDER"
 #: seconds within which an engine must say that it works, and for other calls, which may pull an image
-_PATIENCE, _LONG_PATIENCE = 30.0, 1800.0
+_PATIENCE = 30.0
+_LONG_PATIENCE = 1800.0
 _SHOWN_LINES = 15
 _MTU = "com.docker.network.driver.mtu"
 
@@ -109,7 +110,8 @@ async def find_engine(wanted: EngineName | None) -> Engine:
     """
     chosen = wanted or os.environ.get(ENGINE_VARIABLE)
     names: list[EngineName] = [name for name in get_args(EngineName) if name == chosen] or list(get_args(EngineName))
-    reasons, remedies = [], []
+    reasons = []
+    remedies = []
     if shutil.which("kind") is None:
         reasons.append("kind: not found on the PATH")
         remedies.append("Install kind: `brew install kind` or `go install sigs.k8s.io/kind@latest`.")
@@ -148,11 +150,17 @@ async def _run_program(*command: str, variables: Mapping[str, str] | None = None
     try:
         code, output, errors = await run_child(command, {**os.environ, **(variables or {})}, limit=limit)
     except TimeoutError:
-        code, output, errors = 1, "", f"no response within {limit:.0f} s"
+        code = 1
+        output = ""
+        errors = f"no response within {limit:.0f} s"
     except FileNotFoundError:
-        code, output, errors = 1, "", "not found on the PATH"
+        code = 1
+        output = ""
+        errors = "not found on the PATH"
     except OSError as error:
-        code, output, errors = 1, "", str(error)
+        code = 1
+        output = ""
+        errors = str(error)
     if code == 0:
         return output
     lines = [printable(line, 300) for line in errors.splitlines() if line.strip()] or [f"exit code {code}"]

@@ -28,7 +28,8 @@ def read_inotify_limits(engine: Engine) -> dict[str, int]:
 
 def require_room(engine: Engine, clusters: int, requested_memory: int, inotify_limits: Mapping[str, int]) -> None:
     """`requested_memory`: bytes that the network's pods request. Raises BevelError(LOCAL) with all that is lacking."""
-    lacks, remedies = [], []
+    lacks = []
+    remedies = []
     needed_memory = requested_memory + clusters * _CLUSTER_MEMORY
     if engine.memory < needed_memory:
         lacks.append(

@@ -28,7 +28,8 @@ async def read_chain_height(
         return None
 
     async def ask(step: ReleaseStep, pod: str) -> list[int]:
-        client, seconds = clusters[step.cluster].client, network.probe.timeout
+        client = clusters[step.cluster].client
+        seconds = network.probe.timeout
         readings = await read_figures(client, str(step.namespace), pod, metrics, seconds) or ()
         return [reading.height or 0 for reading in readings if _is_recent(reading, metrics)]
 

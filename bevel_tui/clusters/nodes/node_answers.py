@@ -45,7 +45,8 @@ _AGAIN = 0.5
 #: seconds between two readings of the counters, which must hold a request of a client that sends one each second
 _RECOUNT = 1.2
 #: seconds after which a command stops counting, and stops waiting for a request at a step that has often failed
-_LONGEST_RECOUNT, _LONGEST_SILENCE = 12.0, 4.0
+_LONGEST_RECOUNT = 12.0
+_LONGEST_SILENCE = 4.0
 #: seconds for which a failed request counts if no other follows. A client may wait 30 s for each failure
 _RECENT = 45.0
 #: seconds that a client must grant a request. A block can take two
@@ -138,7 +139,8 @@ async def ask_nodes(
     Counters are compared with the `earlier` answers. Without `relays`, a node that has passed a read on is not asked for
     another, because both sides log each of them.
     """
-    if (asker := _Asker.create(network, clients, earlier)) is None:
+    asker = _Asker.create(network, clients, earlier)
+    if asker is None:
         return NO_ANSWERS
     states = asker.list_states(snapshot)
     starts = {_identify_start(state) for state in states}
@@ -181,7 +183,8 @@ async def ask_contracts(
     asker = _Asker.create(network, clients, NO_ANSWERS)
     if asker is None or asker.metrics.relay is None:
         return ()
-    relay, seconds = asker.metrics.relay, _CONTRACT_TIMEOUTS * asker.seconds
+    relay = asker.metrics.relay
+    seconds = _CONTRACT_TIMEOUTS * asker.seconds
     senders = [s for s in health.nodes if s.node.role == relay.role and s.has_answered and s.cluster in clients]
     reads = _assign_reads(_list_contract_reads(network, health), senders, health)
     return tuple(chain(*await gather_all(asker.pass_on(state, relay, reads[state], seconds) for state in reads)))
@@ -203,7 +206,8 @@ def _assign_reads(
 
 def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedRead]:
     """The reads of the contracts that may work, and of which nothing is still to be installed."""
-    shape, absent = read_shape(network.document), {state.node for state in health.nodes if state.state == "absent"}
+    shape = read_shape(network.document)
+    absent = {state.node for state in health.nodes if state.state == "absent"}
     reads = []
     for service in shape.services if shape else ():
         nodes = list(service.quorum.list_nodes())
@@ -225,8 +229,10 @@ async def _ask_all(
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
         await asker.follow_suspects(states)
-        replies, relayed = await gather_or_stop(*tasks), await gather_or_stop(*relays)
-    answers, slow_clusters = list(chain(*relayed)), set()
+        replies = await gather_or_stop(*tasks)
+        relayed = await gather_or_stop(*relays)
+    answers = list(chain(*relayed))
+    slow_clusters = set()
     for (state, program), reply in zip(questions, replies, strict=True):
         answers.append(asker.make_answer(state, program, reply))
         if reply.seconds > asker.seconds / 2:
@@ -258,14 +264,16 @@ def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestC
     """Add what has happened since the last request that passed, from an earlier reading of the same counters."""
     if counts.passed > earlier.passed:
         return replace(counts, is_passing=True)
-    failed, refused = counts.failed - earlier.failed, counts.refused - earlier.refused
+    failed = counts.failed - earlier.failed
+    refused = counts.refused - earlier.refused
     if counts.waiting and earlier.waiting and not refused:
         counts = replace(counts, waited=earlier.waited + counts.asked - earlier.asked)
     failed_at = counts.asked if failed or refused else earlier.failed_at
     expired = counts.expired - earlier.expired
     hasty = expired if counts.expired_seconds - earlier.expired_seconds < _FAIR_DEADLINE * expired else 0
     if counts.asked - earlier.failed_at <= _RECENT:
-        failed, refused = failed + earlier.recent_failed, refused + earlier.recent_refused
+        failed = failed + earlier.recent_failed
+        refused = refused + earlier.recent_refused
         hasty += earlier.recent_hasty
     return replace(counts, recent_failed=failed, recent_refused=refused, recent_hasty=hasty, failed_at=failed_at)
 
@@ -322,7 +330,8 @@ class _Asker:
 
     async def ask(self, state: NodeState, program: Program) -> ProgramReply:
         async with self._limit:
-            asked, client = time.time(), self.clients[state.cluster]
+            asked = time.time()
+            client = self.clients[state.cluster]
             reply = await ask_program(client, state.node.namespace, state.pod, program, self.seconds)
         if reply.page and program.port == self.metrics.port:
             self._store_page(state, reply.page, asked)
@@ -335,7 +344,8 @@ class _Asker:
         """Read the nodes that have clients again, until no count is undecided or the requests are overdue."""
         used = {start for start, own in self.requests.items() if any(one.passed or _has_unfinished(one) for one in own)}
         states = [state for state in states if _identify_start(state) in used]
-        asked, deadline = since, since + min(self.metrics.choose_patience(self.seconds), _LONGEST_RECOUNT)
+        asked = since
+        deadline = since + min(self.metrics.choose_patience(self.seconds), _LONGEST_RECOUNT)
         while asked <= deadline:
             await asyncio.sleep(asked + _RECOUNT - time.time())
             asked = time.time()
@@ -344,7 +354,8 @@ class _Asker:
                 return
 
     def _store_page(self, state: NodeState, page: str, asked: float) -> None:
-        node, start = state.node, _identify_start(state)
+        node = state.node
+        start = _identify_start(state)
         blank = LedgerFigures(state.cluster, node.organization, node.release, network=self.network.name, asked=asked)
         earlier = {one.channel: one for one in self.figures.get(node.id, ())}
         current = self.metrics.read_page(page, blank)
@@ -395,7 +406,8 @@ class _Asker:
         self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
     ) -> Mapping[RelayedRead, ReadOutcome]:
         """Empty if the node has no usable Secret, or if ports cannot be forwarded, which its programs report."""
-        node, client = state.node, self.clients[state.cluster]
+        node = state.node
+        client = self.clients[state.cluster]
         async with self._limit, AsyncExitStack() as stack:
             async with asyncio.timeout(self.seconds):
                 try:

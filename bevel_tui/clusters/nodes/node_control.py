@@ -23,7 +23,8 @@ from bevel_tui.tasks import run_tasks
 T = TypeVar("T")
 
 #: timeouts in seconds until old pods have ended, and until new ones work
-_GONE, _WORKS = 300.0, 900.0
+_GONE = 300.0
+_WORKS = 900.0
 #: seconds between two reads of a log, which has no watch
 _AGAIN = 1.0
 
@@ -80,7 +81,8 @@ async def _work_unless_started(node: NodePods, work: Callable[[], Awaitable[T]])
         if watching.done():
             raise StartedByOthers(watching.result()[0].name)
         result = await working
-        if pods := await read_pods(node):  # the watch may be late
+        pods = await read_pods(node)
+        if pods:  # the watch may be late
             raise StartedByOthers(pods[0].name)
         return result
 
@@ -104,7 +106,8 @@ async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uid
 
     Raises BevelError and ApiError.
     """
-    loop, ready_since = asyncio.get_running_loop(), math.inf
+    loop = asyncio.get_running_loop()
+    ready_since = math.inf
     try:
         async with asyncio.timeout(seconds):
             while True:
@@ -128,7 +131,8 @@ async def _wait_for_pods(node: NodePods, is_reached: Callable[[list[Pod]], bool]
     pods: dict[str, Pod] = {}
     is_synced = False
     async for change, obj in node.access.client.watch("v1", "Pod", node.namespace):
-        pod, is_synced = Pod(obj), is_synced or change == "SYNCED"
+        pod = Pod(obj)
+        is_synced = is_synced or change == "SYNCED"
         if change == "DELETED":
             pods.pop(pod.name, None)
         elif pod and node.owns(pod):

@@ -54,7 +54,8 @@ class NodePods:
         role: str = "",
     ) -> NodePods:
         """A node of a ledger whose workloads have one pod each. A node that leaves the network needs its former `role`."""
-        replicas, role = dict.fromkeys(workloads, 1), role or find_roles(network).get(step.id, "")
+        replicas = dict.fromkeys(workloads, 1)
+        role = role or find_roles(network).get(step.id, "")
         return cls(access, str(step.namespace), step.release, replicas, step.chart, network, role)
 
     def owns(self, pod: Object) -> bool:
@@ -91,7 +92,9 @@ async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:
     ready_since = pod.condition("Ready").changed_at or 0.0
     if waited is None and time.time() - ready_since > START_REPORT:
         return True
-    client, voter, endorser = node.access.client, find_consensus_container(node.chart), find_endorser(node.chart)
+    client = node.access.client
+    voter = find_consensus_container(node.chart)
+    endorser = find_endorser(node.chart)
     if voter is not None and not await reports_consensus(client, pod, voter):
         return False
     if endorser is None or _is_companion(node, pod) or (waited or 0.0) > START_REPORT:
@@ -108,7 +111,8 @@ def _is_companion(node: NodePods, pod: Pod) -> bool:
 
 
 async def _has_silent_program(node: NodePods, pod: Pod) -> bool:
-    client, network = node.access.client, node.network
+    client = node.access.client
+    network = node.network
     if network is None or _is_companion(node, pod):
         return False
     metrics = platform(network.platform.type).checks().node_metrics(network)

@@ -48,7 +48,8 @@ def find_led_channels(lines: Iterable[str], leadership: Leadership) -> set[str]:
     """The channels that a node leads at the end of its log."""
     channels: set[str] = set()
     for line in lines:
-        if match := re.search(leadership.held, line):
+        match = re.search(leadership.held, line)
+        if match:
             channels.add(match[1])
         elif match := re.search(leadership.changed, line):
             channels.discard(match[1])

@@ -69,7 +69,8 @@ class NodeReader:
     async def count_led_channels(self, node: LedgerNode) -> int:
         """The number of channels that a node leads; 0 if that cannot be read."""
         step = self.steps[node.id]
-        container, stateful_sets = find_consensus_container(step.chart), list_consensus_sets(step)
+        container = find_consensus_container(step.chart)
+        stateful_sets = list_consensus_sets(step)
         if container is None or not stateful_sets or node.cluster not in self.clusters:
             return 0
         if container.consensus is None or container.consensus.leadership is None:
@@ -107,10 +108,13 @@ class NodeReader:
         metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
         if metrics is None:
             return ()
-        access, workloads = self.clusters.get(node.cluster), list_workloads(self.steps[node.id])
+        access = self.clusters.get(node.cluster)
+        workloads = list_workloads(self.steps[node.id])
         if access is not None and workloads:
-            pod, seconds = f"{workloads[0].name}-0", self.network.probe.timeout
-            if (readings := await read_figures(access.client, node.namespace, pod, metrics, seconds)) is not None:
+            pod = f"{workloads[0].name}-0"
+            seconds = self.network.probe.timeout
+            readings = await read_figures(access.client, node.namespace, pod, metrics, seconds)
+            if readings is not None:
                 return readings
         return read_facts({name: value for result in await self._ask(node) for name, value in result.facts.items()})
 

@@ -97,7 +97,8 @@ class NodeStops:
                 yield report
         async for report in self._wait(node, services, stop_rule.find_objection, check_stop):
             yield report
-        if paused := stop_rule.list_paused_services(services, node):
+        paused = stop_rule.list_paused_services(services, node)
+        if paused:
             yield StopReport("pauses", stop_rule.make_sentence(stop_rule.describe_pause(paused, [node])))
 
     async def find_objection(self, node: LedgerNode) -> Objection | None:
@@ -139,7 +140,8 @@ class NodeStops:
         check_stop: Callable[[], None],
     ) -> AsyncIterator[StopReport]:
         loop = asyncio.get_running_loop()
-        deadline, reported_text = loop.time() + PATIENCE, ""
+        deadline = loop.time() + PATIENCE
+        reported_text = ""
         while True:
             states, hidden = await self._read_states(node, services)
             objection = find_objection(services, node, {**states, **dict.fromkeys(hidden, "working")})
@@ -147,7 +149,8 @@ class NodeStops:
                 break
             if loop.time() >= deadline:
                 raise self._make_error(node, objection)
-            if (text := f"{node} keeps running for now: {objection}.") != reported_text:
+            text = f"{node} keeps running for now: {objection}."
+            if text != reported_text:
                 minutes = f"{PATIENCE / 60:.0f} minutes"
                 yield StopReport("waits", text, f"{join_names(objection.missing, most=2)}, for up to {minutes}")
                 reported_text = text
@@ -166,7 +169,8 @@ class NodeStops:
         former_counts = await asyncio.shield(self._known_peers)
         if self._peer_returned_at is None:
             return
-        loop, is_reported = asyncio.get_running_loop(), False
+        loop = asyncio.get_running_loop()
+        is_reported = False
         await asyncio.sleep(self._peer_returned_at + CLIENT_RETURN - loop.time())
         deadline = loop.time() + _DISCOVERY
         while former_counts and loop.time() < deadline:

@@ -287,7 +287,8 @@ def _decode_public_text(content: bytes, source: str) -> str:
     encoded = text.encode(errors="replace")
     if len(encoded) > MAX_BYTES:
         raise bundle_error(f"{source} is larger than {MAX_BYTES} bytes, the limit for bundles")
-    if private_kind := looks_private(encoded):
+    private_kind = looks_private(encoded)
+    if private_kind:
         raise bundle_error(f"{source} contains data that looks like {private_kind}")
     return text
 
@@ -341,7 +342,8 @@ def explain_misfit(step: HandoffStep, item: Item, private: Iterable[str] = ()) -
 
 def _read_raw_values(step: HandoffStep, source: Object, material: Material) -> dict[str, bytes]:
     """Return the raw values by data key, reduced in the same way as by `extract`."""
-    secret, binary = source.get("kind") == "Secret", set(source.get("binaryData") or ())
+    secret = source.get("kind") == "Secret"
+    binary = set(source.get("binaryData") or ())
     if step.key is None:
         return {
             key: base64.b64decode(value) if secret or key in binary else value.encode()

@@ -223,7 +223,8 @@ class Lease:
 
     async def _find_dead_holder(self, lease: _LeaseView) -> str | None:
         """Return the previous holder if its run has ended. Raises BevelError(LEASE_HELD) if it still runs, or ApiError."""
-        holder, lasts = lease.holder, lease.duration
+        holder = lease.holder
+        lasts = lease.duration
         if lease.is_unheld:
             return holder or None
         if 0 <= lease.measure_age(self._now()) <= lasts:

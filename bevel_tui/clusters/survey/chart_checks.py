@@ -55,7 +55,8 @@ async def check_charts(
         return [Answer(topic="charts", subject="source", status="failed", summary=error.message, remedy=error.remedy)]
     answers: list[Answer] = []
     for origin, source in sources.items():
-        if not (own_needs := [need for need in needs if need.origin == origin]):
+        own_needs = [need for need in needs if need.origin == origin]
+        if not own_needs:
             continue
         is_local = source.path is not None if source else origin == "ledger" and locator.bevel.is_cached()
         if online or is_local:
@@ -77,7 +78,8 @@ async def _check_source(
     locator: ChartLocator, source: ChartSource | None, needs: Sequence[_Need], *, are_required: bool
 ) -> list[Answer]:
     """Return an answer for each kind of result. Without `are_required`, nobody knows yet which of the charts are needed."""
-    release, origin = bevel_release.load_release(), needs[0].origin
+    release = bevel_release.load_release()
+    origin = needs[0].origin
     errors: dict[str, BevelError] = {}
     changed: set[str] = set()
 
@@ -95,11 +97,13 @@ async def _check_source(
     names = {need.name for need in needs}
     answer = partial(Answer, topic="charts", subject=origin)
     answers = []
-    if good := sorted(names - changed - errors.keys()):
+    good = sorted(names - changed - errors.keys())
+    if good:
         listed = ", ".join(good) if are_required else f"{len(good)} of {len(names)} charts"
         summary = f"as in Bevel {release.tag}: {listed}" if origin == "ledger" else f"available: {listed}"
         answers.append(answer(status="ok", summary=summary))
-    if changed := changed - errors.keys():
+    changed = changed - errors.keys()
+    if changed:
         summary = f"the content differs from Bevel {release.tag}: {', '.join(sorted(changed))}"
         remedy = (
             "Unless you changed these charts on purpose, remove --charts or charts.ledger to use the default source."

@@ -225,7 +225,9 @@ async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
         list_objects("optional", "Pod", "kube-system"),  # all pods would take too long in large clusters
         list_objects("optional", "PersistentVolume"),
     )
-    nodes, services, deployments = objects["Node"], objects["Service"], objects["Deployment"]
+    nodes = objects["Node"]
+    services = objects["Service"]
+    deployments = objects["Deployment"]
     groups = [group.text("name") for group in JsonView(apis).parts("groups")]
     gateways = await asked("Gateways", client.list(GATEWAY_API, "Gateway")) if GATEWAY_GROUP in groups else None
     if METALLB_GROUP in groups:

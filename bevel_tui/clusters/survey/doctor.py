@@ -37,7 +37,8 @@ PACKAGES = ("textual", "rich", "kubernetes", "pydantic", "dnspython", "questiona
 #: timeout in seconds for one query to a resolver
 PATIENCE = 5.0
 #: smallest supported terminal
-COLUMNS, LINES = 80, 24
+COLUMNS = 80
+LINES = 24
 
 
 async def examine_machine(
@@ -154,7 +155,8 @@ def _check_certificates(kubeconfig: Kubeconfig) -> Iterator[Answer]:
             pem = base64.b64decode(inline) if inline else Path(user["client-certificate"]).read_bytes()
         except (KeyError, OSError, ValueError):
             continue  # there is no certificate, or the connection reports the error
-        if problem := check_client_certificate(pem, datetime.now(UTC)):
+        problem = check_client_certificate(pem, datetime.now(UTC))
+        if problem:
             answer = _fail if problem.severity == "error" else _warn
             yield answer("kubeconfig", f"user {name}", problem.cause, problem.remedy)
 
@@ -189,7 +191,8 @@ def _check_load_balancers(kubeconfig: Kubeconfig, environ: Mapping[str, str]) ->
     """Check what local clusters need before a gateway gets an address. Networks within one cluster need no gateway."""
     names = [context.name for context in kubeconfig.contexts]
     if any(name.startswith("kind-") for name in names):
-        if program_path := shutil.which("cloud-provider-kind", path=environ.get("PATH")):
+        program_path = shutil.which("cloud-provider-kind", path=environ.get("PATH"))
+        if program_path:
             yield _ok("kubeconfig", "kind load balancer", f"{program_path}, which must be running")
         else:
             remedy = "For a multi-cluster network, use `bevel-tui deploy --local`, or run cloud-provider-kind. A single cluster needs neither."

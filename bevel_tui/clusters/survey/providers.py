@@ -78,7 +78,8 @@ def find_gateways(services: Sequence[Object], gateways: Sequence[Object] = ()) -
         address = addresses[0].text("value") if addresses else ""
         installed.append(FoundGateway("gateway-api", gateway.meta.text("namespace"), gateway.name, address))
     for service in map(KubeService, services):
-        if kind := _detect_gateway(service):
+        kind = _detect_gateway(service)
+        if kind:
             installed.append(FoundGateway(kind, service.meta.text("namespace"), service.name, service_address(service)))
     return tuple(sorted(installed, key=lambda gateway: (not gateway.address, gateway.namespace, gateway.service)))
 

@@ -58,7 +58,8 @@ def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
     for finding in findings:
         extended = finding
         for find in _FINDERS.get(finding.kind, ()) if finding.severity != "info" else ():
-            if circumstance := find(snapshot, extended):
+            circumstance = find(snapshot, extended)
+            if circumstance:
                 extended = extend_cause(extended, end_sentence(circumstance.cause))
                 if circumstance.remedy:
                     extended = replace_remedy(extended, circumstance.remedy)
@@ -83,7 +84,8 @@ def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, st
     index: dict[tuple[str, str | None, str], list[KubeEvent]] = {}
     for event in _list_events_of_kind(snapshot, "Pod"):
         if event.reason in _REMOVALS:
-            place, pod_name = event.subject.namespace or None, event.subject.name
+            place = event.subject.namespace or None
+            pod_name = event.subject.name
             index.setdefault(("Pod", place, pod_name), []).append(event)
             index.setdefault(("Job", place, _GENERATED_SUFFIX.sub("", pod_name)), []).append(event)
     return index
@@ -122,13 +124,16 @@ def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem
     spec = workload.spec
     partition = spec.number("updateStrategy", "rollingUpdate", "partition")
     if spec.flag("paused") and not workload.status.flag("updatedReplicas"):
-        reason, step = ", whose rollout is paused", "resume the rollout (kubectl rollout resume)"
+        reason = ", whose rollout is paused"
+        step = "resume the rollout (kubectl rollout resume)"
     elif not _has_earlier_revision(pod, workload):
         return None
     elif int(pod.name.rpartition("-")[2]) < partition:
-        reason, step = f", whose partition {partition} excludes it", "lower the partition, then delete the pod"
+        reason = f", whose partition {partition} excludes it"
+        step = "lower the partition, then delete the pod"
     else:
-        reason, step = "", "delete the pod"
+        reason = ""
+        step = "delete the pod"
     return Problem(
         f"The pod has an earlier template than {kind} {workload_name}{reason}",
         f"If the current template corrects the problem, {step}. Otherwise: " + get_advice(finding),

@@ -37,7 +37,8 @@ def find_pods_behind(needs: DependencyGraph, finding: Finding) -> Iterator[tuple
             if dependency in visited or dependency.kind == "Ledger":
                 continue
             visited.add(dependency)
-            if pod := needs.find_pod(dependency):
+            pod = needs.find_pod(dependency)
+            if pod:
                 yield dependency, pod
             elif dependency.kind in _PATH:
                 queue.append(dependency)

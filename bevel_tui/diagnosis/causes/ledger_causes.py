@@ -80,8 +80,11 @@ class LedgerCauses:
         findings: Mapping[str, Finding],
         find_root: Callable[[Finding], Finding],
     ) -> None:
-        self.network, self.health = network, judge_health(needs.snapshot, network)
-        self._needs, self._findings, self._find_root = needs, findings, find_root
+        self.network = network
+        self.health = judge_health(needs.snapshot, network)
+        self._needs = needs
+        self._findings = findings
+        self._find_root = find_root
         self.is_interrupted = bool(self.health.stopped or self.find_outage(PARTITION))
         self.pods = list_path_pods(needs.snapshot, self.health)
 
@@ -130,7 +133,8 @@ class LedgerCauses:
 
     def _has_responding_neighbour(self, path_pod: PathPod) -> bool:
         """Whether another ledger node on a pod's machine responds."""
-        cluster, machine = path_pod.cluster, path_pod.pod.pod_spec.node_name
+        cluster = path_pod.cluster
+        machine = path_pod.pod.pod_spec.node_name
         states = (state for state in self.health.nodes if state.cluster == cluster.cluster and state.has_answered)
         return any(pod.pod_spec.node_name == machine for state in states for pod in list_node_pods(cluster, state))
 
@@ -209,7 +213,8 @@ class LedgerCauses:
                 yield cause
         roots = [self._find_root(finding) for finding in own if is_complaint(finding)]
         yield from filter(self.explains_halt, roots)
-        if rounds := self.find_outage(ROUNDS):
+        rounds = self.find_outage(ROUNDS)
+        if rounds:
             yield rounds
         yield from (*obstacles, *self.list_changes(outage))
 
@@ -262,7 +267,8 @@ class LedgerCauses:
 
 def _describes(finding: Finding, broken: BrokenLink) -> bool:
     """Whether a finding is about the failed check of a link, or else about the link itself."""
-    if (check := broken.check) is None:
+    check = broken.check
+    if check is None:
         node = broken.state.node
         return locate_finding(finding) == (broken.state.cluster, "Ledger", node.namespace, node.release)
     if finding.kind == "Domain":

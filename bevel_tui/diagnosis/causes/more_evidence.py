@@ -20,7 +20,10 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: maximum numbers of root causes that get more evidence, of their consequences that lead to pods, of pods, and of lines of a log
-_ROOTS, _CONSEQUENCES, _PODS, _LINES = 20, 3, 3, 3
+_ROOTS = 20
+_CONSEQUENCES = 3
+_PODS = 3
+_LINES = 3
 #: codes that say what was changed, or what fails together, but not why it matters
 _WITHOUT_REASON = frozenset({"CHANGED", "SHARED"})
 

@@ -25,7 +25,8 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds after which a line is older than the checks, which do not record their time, and than the responses of the nodes
-_BEFORE_CHECKS, _BEFORE_ANSWERS = 30.0, 60.0
+_BEFORE_CHECKS = 30.0
+_BEFORE_ANSWERS = 60.0
 _NO_PEERS = LazyRegex(r"\b0 peers\b")
 
 
@@ -72,7 +73,8 @@ def _list_older_lines(log: Sequence[str], seconds: float, now: float) -> Sequenc
     """The beginning of a log, up to its first entry within `seconds`. Lines without a time belong to the entry beside them."""
     has_older_entry = False
     for number, line in enumerate(log):
-        if (line_age := find_age(line, now)) is None:
+        line_age = find_age(line, now)
+        if line_age is None:
             continue
         if not seconds < line_age < OLDEST:
             return log[:number] if has_older_entry else ()
@@ -102,7 +104,8 @@ class _ClaimingLine(NamedTuple):
 
 def is_contradicted(snapshot: Snapshot, finding: Finding) -> bool:
     """Whether a finding rests on a known log line whose claim a current measurement disproves."""
-    cluster, claim = snapshot.cluster(finding.cluster), finding.facts.claim
+    cluster = snapshot.cluster(finding.cluster)
+    claim = finding.facts.claim
     if cluster is None or claim is None:
         return False
     return _DISPROOFS[claim](_ClaimingLine(snapshot, cluster, finding, find_age(finding.evidence[0], cluster.now)))

@@ -59,7 +59,8 @@ def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
         ruled_out.insert(0, "a crashed or hung node")
     sentences = [f"Ruled out: {join_names(ruled_out)}."] if ruled_out else []
     sentences += [f"Not measured: {join_names(unmeasured)}."] if unmeasured else []
-    if busy := sorted({one.pod.pod_spec.node_name for one in pods if is_machine_busy(one)}):
+    busy = sorted({one.pod.pod_spec.node_name for one in pods if is_machine_busy(one)})
+    if busy:
         sentences.append(f"CPU is also exhausted on machine {join_names(busy, most=3)}.")
     gateways = [one.pod for one in pods if one.state is None]
     if symptom.code == "NET-CLOSED" and gateways and all(pod.is_ready for pod in gateways):
@@ -75,7 +76,8 @@ def _examine_pods(pods: Sequence[PathPod]) -> Iterator[tuple[str, bool | None]]:
         if resource == "cpu":
             outcomes += (not is_machine_busy(one) for one in pods)
         yield label, _combine(outcomes) if shares else None
-    if volumes := [space for one in pods for space in list_volumes(one).values()]:
+    volumes = [space for one in pods for space in list_volumes(one).values()]
+    if volumes:
         yield "disk space", _combine([None if space is None else not space.is_full for space in volumes])
     machines = map(find_machine, pods)
     yield "machine failure", _combine([None if one.heartbeat_age is None else not one.is_dead for one in machines])

@@ -99,7 +99,8 @@ class _CauseSearch:
     """`causes` has the id of each finding's cause."""
 
     def __init__(self, needs: DependencyGraph, findings: dict[str, Finding]) -> None:
-        self.findings, self._needs = findings, needs
+        self.findings = findings
+        self._needs = needs
         self.causes: dict[str, str] = {}
         self._ranked = sorted(findings.values(), key=lambda f: (rank_as_cause(f.code), GRAVITY[f.severity], f.id))
         self._has_last_resort = any(finding.code in LAST_RESORT for finding in self._ranked)
@@ -144,7 +145,8 @@ class _CauseSearch:
     def _explain_complaints(self, ledger: LedgerCauses, standing: list[Finding], outage: Finding | None) -> None:
         """A link that the ledger can do without does not explain a log that has consequences of its own."""
         links = (ledger.find_link_cause(broken, standing) for broken in ledger.health.broken_links)
-        if (cause := outage or next(filter(None, links), None) or ledger.find_link_symptom(standing)) is None:
+        cause = outage or next(filter(None, links), None) or ledger.find_link_symptom(standing)
+        if cause is None:
             return
         settled = {*self.causes, *(() if outage else self.causes.values())}
         for finding in filter(is_complaint, standing):
@@ -152,7 +154,8 @@ class _CauseSearch:
                 self._choose(finding, [cause])
 
     def _choose(self, finding: Finding, candidates: Iterable[Finding]) -> None:
-        if cause := next((one for one in candidates if not self._leads_to(one, finding)), None):
+        cause = next((one for one in candidates if not self._leads_to(one, finding)), None)
+        if cause:
             self.causes[finding.id] = cause.id
 
     def _list_chain(self, finding: Finding) -> Iterator[Finding]:
@@ -253,7 +256,8 @@ def _walk_dependencies(needs: DependencyGraph, finding: Finding) -> Iterator[Clu
     first = needs.list_nearest(finding)
     if finding.code == "LEDGER-GENESIS":
         first = takewhile(lambda dependency: dependency.kind != "Ledger", first)
-    queue, visited = deque((dependency, 1) for dependency in first), {locate_finding(finding)}
+    queue = deque((dependency, 1) for dependency in first)
+    visited = {locate_finding(finding)}
     while queue:
         dependency, far = queue.popleft()
         if dependency in visited or (dependency.kind == "Node" and ignores_nodes):
@@ -365,7 +369,8 @@ def order_findings(needs: DependencyGraph, findings_by_id: dict[str, Finding]) -
     def rank_root(finding: Finding) -> tuple[int, int, bool, int, int, str]:
         """In the order of the broken paths. The others follow by severity: first inaccessible clusters, then causes with consequences."""
         position = on_paths.index(finding.id) if finding.id in on_paths else len(on_paths)
-        depth, size = rank_as_cause(finding.code), weight(finding)
+        depth = rank_as_cause(finding.code)
+        size = weight(finding)
         return position, GRAVITY[finding.severity], depth > 0 and size == 1, depth, -size, finding.id
 
     def rank_consequence(finding: Finding) -> tuple[int, bool, int, str]:

@@ -62,7 +62,8 @@ _UNREACHED = frozenset({"POD-CONNECT", "VLT-NET"})
 _VOLUME_FAILURES = frozenset({"MOUNT-FAIL", "POD-ATTACH"})
 _QUOTED_NAME = LazyRegex(r"(?i)['\"\[]([a-z][\w.-]{3,})['\"\]/]")
 #: seconds before the end of a client, and after it, in which a server's entry may be about its last request
-_BEFORE, _AFTER = 10, 2
+_BEFORE = 10
+_AFTER = 2
 #: the error of a request, which GoQuorum logs at a low level
 _ERROR_FIELD = LazyRegex(r"\berr(?:or)?=(?!nil|<nil>|null)")
 
@@ -112,13 +113,16 @@ def _is_down(snapshot: ClusterSnapshot, service: KubeService) -> bool:
 def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     """Quote an error that a server has logged when the client failed. If the client's message is unknown, an error that the
     server repeats counts too, and one about a name that the client quotes. If the client has only stopped waiting, any counts."""
-    servers, end_times = find_servers(snapshot, finding), list(_list_end_times(find_reporting_pod(snapshot, finding)))
+    servers = find_servers(snapshot, finding)
+    end_times = list(_list_end_times(find_reporting_pod(snapshot, finding)))
     simultaneous = _select_lines(snapshot, servers, lambda line: _is_error_at(line, end_times))
     if simultaneous or not (lacks_remedy(finding) or finding.code == "VLT-DENY"):  # Vault gives no reason for a denial
         return _add_error(finding, simultaneous, "At the same time, {pod} logged")
     # a gateway also logs the errors of other routes, so a line must name a host of the client
-    hosts, gateways = list_routed_hosts(snapshot, finding), find_gateways(snapshot, finding)
-    if refusals := _select_lines(snapshot, gateways, lambda line: is_complaint(line) and _has_any(line, hosts)):
+    hosts = list_routed_hosts(snapshot, finding)
+    gateways = find_gateways(snapshot, finding)
+    refusals = _select_lines(snapshot, gateways, lambda line: is_complaint(line) and _has_any(line, hosts))
+    if refusals:
         return _add_error(finding, refusals)
     quoted_names = _QUOTED_NAME.findall(finding.facts.quotation)
     choices: list[Callable[[str], bool]] = [
@@ -212,7 +216,8 @@ def _add_error(
     log_key = min(new_lines, key=lambda each: min(map(read_level, new_lines[each])))
     pod_namespace, pod_name, container = log_key.split("/")
     error = quote(find_main_error(new_lines[log_key]))
-    if meaning := explain_response_flags(error):
+    meaning = explain_response_flags(error)
+    if meaning:
         error = f"{end_sentence(error)}{meaning}"
     extended = extend_cause(finding, f"{introduction.format(pod=pod_name)}: {error}", error)
     has_connected = states_failed_connection(finding.facts.quotation) and states_protocol_error(error)

@@ -21,7 +21,8 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
 
 #: minimum number of pods that fail alike: if they share something, and otherwise
-_WITH_SHARE, _WITHOUT_SHARE = 3, 6
+_WITH_SHARE = 3
+_WITHOUT_SHARE = 6
 _NUMBERS = LazyRegex(r"\d+")
 
 
@@ -91,7 +92,9 @@ def _join(
     members: list[Finding], share: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
 ) -> SharedCause:
     """Report the members at the object that they share, with the remedy and the command of the first one."""
-    remedy, command, severity = first_step + get_advice(members[0]), members[0].command, _find_severity(members)
+    remedy = first_step + get_advice(members[0])
+    command = members[0].command
+    severity = _find_severity(members)
     return share.report("SHARED", cause, remedy, command=command, evidence=evidence, severity=severity), members
 
 
@@ -99,7 +102,8 @@ def _join_routes(roots: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for each IngressClass or TLS Secret because of which several routes fail."""
     groups: dict[tuple[str, ClusterItem, str], list[Finding]] = {}
     for finding in roots:
-        if name := finding.facts.ingress_class:
+        name = finding.facts.ingress_class
+        if name:
             share = ClusterItem(finding.cluster, "IngressClass", "", name)
             effect = f"Ingresses of class {name} are not served"
         elif name := finding.facts.tls_secret:
@@ -130,9 +134,11 @@ def _join_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterator[Sh
     for members in groups.values():
         if len(members) < _WITH_SHARE:
             continue
-        first, summary = members[0], f"{len(members)} pods are failing in the same way"
+        first = members[0]
+        summary = f"{len(members)} pods are failing in the same way"
         evidence = (", ".join(finding.name for finding in members[:8]), *first.evidence[:3])
-        if share := _find_share(cluster, members):
+        share = _find_share(cluster, members)
+        if share:
             cause = f"{summary}, and all use {share.kind} {share.name}. {first.cause}"
             yield _join(members, share, cause, evidence, f"Check {share.kind} {share.name} first. ")
         elif len(members) >= _WITHOUT_SHARE:

@@ -41,7 +41,8 @@ _PATIENCE = 60.0
 _NODE_START = 180.0
 
 #: programs that serve these routes [emissary: python/ambassador]
-_MAPPINGS, _MAPPING_PROGRAMS = ("Mapping", "TCPMapping"), "ambassador emissary edge stack"
+_MAPPINGS = ("Mapping", "TCPMapping")
+_MAPPING_PROGRAMS = "ambassador emissary edge stack"
 #: lookups that the name server does not answer [Go: net/dnsclient]
 _SERVER_FAILURE = LazyRegex(r"server misbehaving|(?:read|write) udp ")
 #: connections whose packets are lost, and the codes of findings that quote them
@@ -55,7 +56,8 @@ _STORING_ERROR = "Secret"
 #: a connection that was not made, in the message of any failing container
 _NOT_CONNECTED = LazyRegex(r"(?i)connect timed out|\bETIMEDOUT\b|\bEHOSTUNREACH\b|no route to host")
 #: client-go: a program does not receive the changes of objects, or cannot become the leader
-_NO_UPDATES, _NO_LEASE = "failed to list", "resource lock"
+_NO_UPDATES = "failed to list"
+_NO_LEASE = "resource lock"
 #: errors that keep a node's agent from forwarding traffic. kube-proxy applies all of its rules at once, or none
 _STALE_RULES = (_NO_UPDATES, "iptables-restore", "nftables sync failed", "route", "Route", "MTU")
 #: the kubelet does not get a Secret or ConfigMap from the API server
@@ -91,9 +93,11 @@ def _wait_for_leader(key: str, component: str) -> Iterator[Wait]:
 
 
 def _find_scheduling_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait]:
-    key, refusal = identify_object("Pod", pod), pod.condition("PodScheduled")
+    key = identify_object("Pod", pod)
+    refusal = pod.condition("PodScheduled")
     refused_for = age(snapshot, refusal.changed_at)
-    gates, scheduler = pod.spec.parts("schedulingGates"), find_special_scheduler(pod)
+    gates = pod.spec.parts("schedulingGates")
+    scheduler = find_special_scheduler(pod)
     if waits_for_node(snapshot, pod):
         if refused_for >= _NODE_START:
             yield Wait(key, "autoscaler")
@@ -112,7 +116,8 @@ def _find_provider_waits(snapshot: ClusterSnapshot) -> Iterator[Wait]:
     for claim in snapshot.of("PersistentVolumeClaim"):
         if claim.phase == "Pending" and _is_old(snapshot, claim):
             events = reversed(events_about(snapshot, claim, "PersistentVolumeClaim"))
-            if match := AWAITED_DRIVER.search_lines(event.message for event in events):
+            match = AWAITED_DRIVER.search_lines(event.message for event in events)
+            if match:
                 yield Wait(identify_object("PersistentVolumeClaim", claim), "driver", match["driver"])
     for service in snapshot.of("Service"):
         if service.type == "LoadBalancer" and not has_address(service) and _is_old(snapshot, service):
@@ -153,7 +158,8 @@ def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, s
     """Yield the routes whose controller is known, each between its kind and the name of this controller."""
     controllers = {entry.name: entry.spec.text("controller") for entry in snapshot.of("IngressClass")}
     for route in snapshot.of("Ingress"):
-        if controller := controllers.get(route.spec.text("ingressClassName")):
+        controller = controllers.get(route.spec.text("ingressClassName"))
+        if controller:
             yield "Ingress", route, controller
     yield from ((kind, route, _MAPPING_PROGRAMS) for kind, route in list_objects(snapshot, _MAPPINGS))
 
@@ -254,7 +260,8 @@ def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Itera
 
 def _find_mount_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait]:
     for claim in list_claims(snapshot, pod):
-        if storage_class := snapshot.find("StorageClass", None, claim.spec.text("storageClassName")):
+        storage_class = snapshot.find("StorageClass", None, claim.spec.text("storageClassName"))
+        if storage_class:
             driver = storage_class.text("provisioner")
             yield Wait(identify_object("Pod", pod), "mounts", driver, subject=claim.spec.text("volumeName"))
 
@@ -262,7 +269,8 @@ def _find_mount_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait]:
 def _has_lost_packets(finding: Finding) -> bool:
     if finding.code in _CONNECTIONS and any(map(_NO_ANSWER.search, finding.evidence)):
         return True
-    if (lookup := find_failed_lookup(finding)) and (lookup.is_unanswered or not lookup.host):
+    lookup = find_failed_lookup(finding)
+    if lookup and (lookup.is_unanswered or not lookup.host):
         return True
     return _NOT_CONNECTED.search(finding.facts.quotation) is not None
 

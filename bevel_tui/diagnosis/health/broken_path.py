@@ -72,7 +72,8 @@ def list_path_pods(snapshot: Snapshot, health: Health) -> list[PathPod]:
     """The pods of `list_path_nodes`, then those of the gateways at which checks have failed. Empty for a healthy ledger."""
     pods: list[PathPod] = []
     for state in list_path_nodes(health):
-        if cluster := snapshot.cluster(state.cluster):
+        cluster = snapshot.cluster(state.cluster)
+        if cluster:
             pods += (PathPod(cluster, pod, state) for pod in list_node_pods(cluster, state))
     return [*pods, *_list_gateway_pods(snapshot, health.broken_links)]
 
@@ -87,7 +88,8 @@ def _list_gateway_pods(snapshot: Snapshot, links: Sequence[BrokenLink]) -> Itera
     states = (broken.state for broken in links if broken.link in {"load balancer", "gateway"})
     gateways = {(one.cluster, one.gateway) for state in states for one in state.endpoints if one.gateway}
     for cluster_name, gateway in sorted(gateways):
-        if cluster := snapshot.cluster(cluster_name):
+        cluster = snapshot.cluster(cluster_name)
+        if cluster:
             namespace, _, name = gateway.partition("/")
             pods = find_service_pods(cluster, cluster.find("Service", namespace, name))
             yield from (PathPod(cluster, pod, None) for pod in pods)

@@ -24,7 +24,8 @@ from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 #: ids of checks
-WORKS, TRANSACTION = "ledger-works", "ledger-transaction"
+WORKS = "ledger-works"
+TRANSACTION = "ledger-transaction"
 #: the fact of a check that names its network
 NETWORK_FACT = "network"
 #: the steps after which a client has sent its transaction
@@ -63,7 +64,8 @@ def _select_network(snapshot: Snapshot, network: NetworkFacts) -> Snapshot:
 
 
 def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
-    shape, states = read_shape(network.document), tuple(list_node_states(snapshot, network))
+    shape = read_shape(network.document)
+    states = tuple(list_node_states(snapshot, network))
     if shape is None or not states:
         return Health("unknown", "the snapshot does not describe its nodes")
     readings = (figures for state in states for figures in state.figures)
@@ -111,7 +113,8 @@ def _judge_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, 
     entries = _list_entries(judge, shape)
     organizations = {name: _judge_organization(judge, services, own, links) for name, own in entries.items()}
     health = replace(health, organizations=organizations)
-    if refusals := [(service, verdict) for service, verdict in services if verdict.answer == "no"]:
+    refusals = [(service, verdict) for service, verdict in services if verdict.answer == "no"]
+    if refusals:
         return _add_stopped_services(health, refusals, judge)
     if organizations and len(health.blocked) == len(organizations):
         return _block_everybody(health, has_failed_relay=bool(unreached))
@@ -179,7 +182,8 @@ def _judge_organization(
     links: Sequence[BrokenLink],
 ) -> Verdict:
     """The worst verdict on the organization's path. Among equals, the one nearest to the ledger counts."""
-    organization, cluster = entries[0].node.organization, entries[0].cluster
+    organization = entries[0].node.organization
+    cluster = entries[0].cluster
     verdicts = []
     for service, verdict in services:
         if verdict.answer != "no":
@@ -225,7 +229,8 @@ def _describe_restriction(health: Health) -> str:
     """What follows "takes transactions, but". Empty if nothing is wrong."""
     if health.blocked:
         return f"not from {join_names(health.blocked, most=3)}: {health.organizations[health.blocked[0]].reason}"
-    if fault := _describe_fault(health):
+    fault = _describe_fault(health)
+    if fault:
         return fault
     for name, verdict in health.organizations.items():
         is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
@@ -238,7 +243,8 @@ def _describe_fault(health: Health) -> str:
     """The cuts, or else the broken links that are nearest to the ledger. Empty if none is proved."""
     if health.is_split:
         return describe_split(health)
-    if down := [state for state in health.nodes if state.state == "down"]:
+    down = [state for state in health.nodes if state.state == "down"]
+    if down:
         return describe_failures(down)
     return next((broken.reason for broken in health.broken_links if not broken.is_doubt), "")
 

@@ -24,7 +24,8 @@ def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
 
 
 def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
-    health, total = judge_health(snapshot, network), _find_total(snapshot, network)
+    health = judge_health(snapshot, network)
+    total = _find_total(snapshot, network)
     facts = {**total.facts, "answer": health.answer}
     if health.answer == "yes" and health.blocked:
         facts["not-from"] = " ".join(health.blocked)

@@ -81,7 +81,8 @@ def add_splits(health: Health, shape: LedgerShape, unreached: frozenset[Partners
 
     A link that is broken for this machine, too, is nearer to the ledger, and explains why its organization is `unreached`.
     """
-    states, links = health.nodes, health.broken_links
+    states = health.nodes
+    links = health.broken_links
     unexplained = frozenset(partners for partners in unreached if partners[1] not in _list_obstructed(links))
     cuts = _find_unreached_clusters(states, unexplained)
     for service in shape.services:
@@ -156,7 +157,8 @@ def describe_cuts(cuts: Iterable[Direction]) -> str:
         sources, targets = (sorted(set(names)) for names in zip(*cuts, strict=True))
         noun = "cluster" if len(sources) == 1 else "clusters"
         return f"{noun} {join_names(sources, most=3)} cannot reach {join_names(targets, most=3)}"
-    clusters, common = set.union(*pairs), set.intersection(*pairs)
+    clusters = set.union(*pairs)
+    common = set.intersection(*pairs)
     if len(common) == 1:
         return f"cluster {join_names(common)} is cut off from {join_names(sorted(clusters - common))}"
     return f"clusters {join_names(sorted(clusters), most=3)} cannot reach each other"

@@ -28,8 +28,11 @@ class PathJudge:
     """Judges the paths in one network, from a `health` that has its nodes and channels."""
 
     def __init__(self, snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> None:
-        self._snapshot, self._network, self._shape = snapshot, network, shape
-        self._states, self._channels = health.nodes, health.channels
+        self._snapshot = snapshot
+        self._network = network
+        self._shape = shape
+        self._states = health.nodes
+        self._channels = health.channels
         failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
         self._failures = sorted(failures, key=lambda check: list(_LINKS).index(check.id))
         patience = shape.metrics.choose_patience(shape.network.probe.timeout) if shape.metrics else 0.0
@@ -48,7 +51,8 @@ class PathJudge:
         if state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, _find_missing_vote, self._find_left_channel, *finders]
         for find in finders:
-            if link := find(state):
+            link = find(state)
+            if link:
                 return link
         return None
 
@@ -102,11 +106,13 @@ class PathJudge:
         for check, endpoint in product(self._failures, list_client_endpoints(self._shape, state)):
             if not _is_test_of(check, endpoint):
                 continue
-            link, error = _LINKS[check.id], check.summary.rstrip(".")
+            link = _LINKS[check.id]
+            error = check.summary.rstrip(".")
             reason = f"the {link} of {state.node} fails ({error})"
             if check.code == "protocol-backend" and state.has_answered:
                 # the gateway has answered, and so has the program
-                link, reason = "Service", f"{state.node} {UNREACHED_POD}"
+                link = "Service"
+                reason = f"{state.node} {UNREACHED_POD}"
             elif link == "gateway":
                 reason = f"{state.node} cannot be reached through its gateway ({error})"
             return BrokenLink(link, state, reason, host=endpoint.host, check=check)

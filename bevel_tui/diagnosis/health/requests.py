@@ -19,7 +19,8 @@ CHECK_CHAINCODE = (
     "have its id. Read the logs of the peer and the server."
 )
 #: errors in a row that are no accident, and that are more than the usual wrong requests of a client
-_REPEATED, DOUBTFUL = 2, 3
+_REPEATED = 2
+DOUBTFUL = 3
 #: by step: what a node does, and the roles of the other nodes that it needs for that
 _STEPS = {
     "chaincode": ("calls of {contract}", {"chaincode"}),
@@ -37,7 +38,9 @@ class RequestJudge:
     """Judges the requests of one network. Those that have waited for `timeout` seconds count as errors."""
 
     def __init__(self, snapshot: Snapshot, states: Sequence[NodeState], timeout: float) -> None:
-        self._snapshot, self._states, self._timeout = snapshot, states, timeout
+        self._snapshot = snapshot
+        self._states = states
+        self._timeout = timeout
         #: the steps with repeated errors at any node
         self.stalled_steps: set[str] = set()
         self._stalled_organizations: set[str] = set()
@@ -59,12 +62,14 @@ class RequestJudge:
         """The link of a node with the best evidence against it."""
         links = [*self._find_silent_contracts(state), *self._find_bypassed_contracts(state)]
         for counts in sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step)):
-            if link := self._judge_counts(state, counts):
+            link = self._judge_counts(state, counts)
+            if link:
                 links.append(link)
         return min((link for link in links if not _is_explained(link)), key=lambda link: link.is_doubt, default=None)
 
     def _judge_counts(self, state: NodeState, counts: RequestCounts) -> BrokenLink | None:
-        errors, others = self._count_errors(counts), self._list_far_ends(state, counts.step, counts.contract)
+        errors = self._count_errors(counts)
+        others = self._list_far_ends(state, counts.step, counts.contract)
         is_changed = any(_is_changed(self._snapshot, end) for end in (state, *others))
         is_refusal = _is_refusal(counts)
         # a client can cause refusals anywhere, and waits and tiny deadlines on a link that nobody has changed
@@ -84,13 +89,16 @@ class RequestJudge:
         return is_changed and is_frequent(counts.failed, counts) and not counts.is_passing
 
     def _describe_errors(self, state: NodeState, counts: RequestCounts) -> str:
-        outcome, names = "have often failed", counts.errors
+        outcome = "have often failed"
+        names = counts.errors
         if counts.recent_failed:
             outcome = "time out at once" if counts.recent_hasty == counts.recent_failed else "fail"
         elif counts.waited >= self._timeout:
-            outcome, names = "get into no block" if counts.step == "block" else "get no answer", ()
+            outcome = "get into no block" if counts.step == "block" else "get no answer"
+            names = ()
         elif counts.recent_refused:  # the names are those of failures, if there were any
-            outcome, names = "are refused", () if counts.failed else names
+            outcome = "are refused"
+            names = () if counts.failed else names
         contract = f"chaincode {counts.contract}" if counts.contract else "a chaincode"
         clause = f"{_STEPS[counts.step][0].format(contract=contract)} {outcome} at {state.node}"
         return f"{clause} ({join_names(names, most=3)})" if names else clause
@@ -110,7 +118,8 @@ class RequestJudge:
             return
         own_called = _list_called_contracts(s for s in self._states if s.node.organization == state.node.organization)
         for channel, contract in sorted(_list_called_contracts(self._states) - own_called):
-            if servers := self._list_far_ends(state, "chaincode", contract):
+            servers = self._list_far_ends(state, "chaincode", contract)
+            if servers:
                 reason = f"{state.node} does not run chaincode {contract}"
                 evidence = "it refuses its clients without calling the chaincode, which other organizations do call"
                 yield BrokenLink("chaincode", state, reason, (channel,), contract, servers, evidence)
@@ -142,5 +151,6 @@ def _list_called_contracts(states: Iterable[NodeState]) -> set[tuple[str, str]]:
 
 
 def _is_changed(snapshot: Snapshot, state: NodeState) -> bool:
-    cluster, place = snapshot.cluster(state.cluster), (state.node.namespace, state.node.release)
+    cluster = snapshot.cluster(state.cluster)
+    place = (state.node.namespace, state.node.release)
     return cluster is not None and any((change.namespace, change.release) == place for change in cluster.changed)

@@ -38,15 +38,21 @@ from bevel_tui.records.text.enumerations import join_names
 
 YES = Verdict("yes")
 #: how far the pools of connected nodes may differ, because transactions are on their way: a factor, and a number on top of it
-_POOL_RATIO, _POOL_MARGIN = 1.25, 5
+_POOL_RATIO = 1.25
+_POOL_MARGIN = 5
 
 
 class ServiceJudge:
     """Judges the services of one network, from a `health` that has its nodes, channels, links and cuts."""
 
     def __init__(self, snapshot: Snapshot, shape: LedgerShape, health: Health, unreached: frozenset[Partners]) -> None:
-        self._snapshot, self._shape, self._unreached, states = snapshot, shape, unreached, health.nodes
-        self._states, self._channels, self._cuts = states, health.channels, health.cuts
+        self._snapshot = snapshot
+        self._shape = shape
+        self._unreached = unreached
+        states = health.nodes
+        self._states = states
+        self._channels = health.channels
+        self._cuts = health.cuts
         self._links = [link for link in health.broken_links if link.link in DISABLING]
         self.stuck_pools = tuple(filter(self._has_stuck_pool, list_suspect_pools(states)))
         self._by_node = {state.node: state for state in states}
@@ -74,7 +80,8 @@ class ServiceJudge:
 
     def judge_service(self, service: Service) -> Verdict:
         """Whether the service works for any organization."""
-        disabled, doubted = self._list_disabled(service), self._list_disabled(service, is_doubt=True)
+        disabled = self._list_disabled(service)
+        doubted = self._list_disabled(service, is_doubt=True)
         if not service.quorum.is_met(self._possible - disabled.keys()):
             return YES if self._has_unready_quorum(service) else self._name_culprits(service, disabled)
         if not service.quorum.is_met(self._possible - disabled.keys() - doubted.keys()):
@@ -105,7 +112,8 @@ class ServiceJudge:
 
     def _is_ordering(self, service: Service) -> bool:
         """Whether the voters have a leader, or the chain has a recent block."""
-        channel, age = self._channels.get(service.channel), self._find_block_age(self._list_witnesses(service))
+        channel = self._channels.get(service.channel)
+        age = self._find_block_age(self._list_witnesses(service))
         return (channel is not None and channel.has_leader) or (age is not None and not self._shape.is_overdue(age))
 
     def _name_culprits(self, service: Service, disabled: Mapping[LedgerNode, str]) -> Verdict:
@@ -277,7 +285,8 @@ class ServiceJudge:
         reports = list_reports(self._states, service.channel)
         leading = {report.source.cluster for report in reports if report.figures.has_leader}
         # gossip also uses connections that the other side has opened, so a pod's own test counts more
-        if failed := sorted(self._list_tested_clusters(cluster, "failed") & (leading - {cluster})):
+        failed = sorted(self._list_tested_clusters(cluster, "failed") & (leading - {cluster}))
+        if failed:
             return f"a pod in {cluster} has failed to reach {join_names(failed, most=3)}"
         reached = {cluster} | self._list_tested_clusters(cluster, "ok")
         if sees_all_peers:
@@ -292,7 +301,8 @@ class ServiceJudge:
 
 
 def _explain_halt(service: Service, reports: Sequence[NodeReport]) -> str:
-    if new_nodes := [report.source for report in reports if not report.is_settled]:
+    new_nodes = [report.source for report in reports if not report.is_settled]
+    if new_nodes:
         return f", and {name_nodes(new_nodes)} started less than a minute ago"
     counted = [report for report in reports if report.figures.peers is not None]
     return ", and its validators are not connected" if 0 < count_seen(counted) < service.quorum.needed else ""
@@ -300,7 +310,8 @@ def _explain_halt(service: Service, reports: Sequence[NodeReport]) -> str:
 
 def _describe_unknown(states: Sequence[NodeState], channel: str) -> str:
     # the ledger may not count on these yet, as after a failed join
-    if absent := [state for state in states if state.state == "absent"]:
+    absent = [state for state in states if state.state == "absent"]
+    if absent:
         return f"{name_nodes(absent)} {'is' if len(absent) == 1 else 'are'} not installed"
     if channel and all(state.has_answered for state in states):
         return f"{name_nodes(states)} reported nothing about channel {channel}"

@@ -51,7 +51,8 @@ def has_advice(remedy: str, *shared: Advice) -> bool:
 
 def compose_advice(text: str) -> Advice:
     """Return a remedy with each ``<<name>>`` replaced by the shared remedy with this name."""
-    if whole := REFERENCE.fullmatch(text):
+    whole = REFERENCE.fullmatch(text)
+    if whole:
         return load_advice(whole[1])
     names = frozenset[str]().union(*(load_advice(name).names for name in REFERENCE.findall(text)))
     return Advice(REFERENCE.sub(lambda reference: load_advice(reference[1]), text), names)

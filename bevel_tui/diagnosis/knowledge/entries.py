@@ -77,7 +77,8 @@ class Entry:
     def search(self, text: str) -> re.Match[str] | None:
         """Return the match of the first pattern that is found in a text."""
         for pattern in self.patterns:
-            if match := pattern.search(text):
+            match = pattern.search(text)
+            if match:
                 return match
         return None
 
@@ -117,5 +118,6 @@ def _build_entry(fields: Mapping[str, Any], flags: re.RegexFlag) -> Entry:
 def match_entries(entries: Iterable[Entry], text: str) -> Iterator[tuple[Entry, re.Match[str]]]:
     """Yield the entries that match a text, in their order, each with its match."""
     for entry in entries:
-        if match := entry.search(text):
+        match = entry.search(text)
+        if match:
             yield entry, match

@@ -16,7 +16,8 @@ from bevel_tui.records.masking.redaction import PRIVATE_KEY
 #: maximum number of lines that a finding quotes from one log
 QUOTED = 5
 #: numbers of lines that are read and kept from the log of a failed container
-TAIL, _KEPT_TAIL = 200, 20
+TAIL = 200
+_KEPT_TAIL = 20
 
 #: ECMA-48: control sequences (colours), operating system commands (titles), two-character escapes
 _ESCAPE = LazyRegex(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)?|[@-Z\\^_])")
@@ -252,7 +253,8 @@ def find_age(line: str, now: float) -> float | None:
 
 
 #: seconds after which a warning has ended. An entry that seems older than the lines that are read has another time zone
-_OVER, OLDEST = 300.0, 1200.0
+_OVER = 300.0
+OLDEST = 1200.0
 
 
 def is_ended_warning(line: str, now: float) -> bool:
@@ -328,7 +330,8 @@ def _can_continue(line: str) -> bool:
 
 
 #: gRPC for Go logs the address of a failed connection as JSON on several lines, and the reason after it
-_GRPC_ERROR, _GRPC_LINES = "}. Err: ", 8
+_GRPC_ERROR = "}. Err: "
+_GRPC_LINES = 8
 
 
 def _find_open_entry(entries: list[str]) -> int | None:
@@ -388,7 +391,8 @@ def select_complaints(
     for key, (text, count) in _count_complaints(_join_entry_lines(without_usage(lines))).items():
         if key in ignored or (mentions and not any(mention in text for mention in mentions)):
             continue
-        if is_complaint(counted := _add_count(text, count)):
+        counted = _add_count(text, count)
+        if is_complaint(counted):
             complaints.append((key, counted))
     return dict(complaints[-COMPLAINTS:])
 
@@ -399,7 +403,8 @@ def _count_complaints(entries: list[str]) -> dict[str, tuple[str, int]]:
     key = ""
     for line in entries:
         text, count = complaints.get(key, ("", 0))
-        if recovery := _RECOVERY.search(line):
+        recovery = _RECOVERY.search(line)
+        if recovery:
             complaints = {shape: entry for shape, entry in complaints.items() if recovery["backend"] not in entry[0]}
             key = ""
         elif key and _CAUSED.match(line):
@@ -570,7 +575,8 @@ def _find_introduction(above: list[str], errors: list[str]) -> list[str]:
 def _find_wrapped_cause(above: list[str]) -> list[str]:
     """The last warnings above errors that name no cause, or else the closest line."""
     troubled_lines = [line for line in above if not is_calm(line) and not is_wrapper(line)]
-    if warnings := [line for line in troubled_lines if read_level(line) < CALM]:
+    warnings = [line for line in troubled_lines if read_level(line) < CALM]
+    if warnings:
         return warnings[-2:]
     nearby_lines = [line for line in above[-2:] if not is_calm(line) and not is_continuation(line)]
     return (list(filterfalse(is_wrapper, nearby_lines)) or nearby_lines)[-1:]
@@ -670,7 +676,8 @@ def _unescape_value(text: str) -> str:
 
 def extract_message(line: str) -> str:
     """The message of a log entry, without its time, level and source. Entries may be JSON or have the format key=value."""
-    if repeated := _REPEATED.search(line):
+    repeated = _REPEATED.search(line)
+    if repeated:
         return extract_message(line[: repeated.start()]) + repeated[0]
     if line.startswith(_FIELDS):
         parts = [
@@ -680,7 +687,8 @@ def extract_message(line: str) -> str:
         return ": ".join(dict.fromkeys(parts)) if parts else line
     header = _HEADERS.match(line := _CONTEXT.sub("", line))
     line = line[header.end() :] if header and header.end() < len(line) else line
-    if structured := _STRUCTURED.match(line):
+    structured = _STRUCTURED.match(line)
+    if structured:
         return _unescape_value(f"{structured['message']}: {structured['error']}")
     prefix, brace, fields = line.partition("{")
     messages = _list_json_messages(brace + fields) if fields.rstrip().endswith("}") else []
@@ -696,6 +704,7 @@ def _list_json_messages(text: str) -> list[str]:
     messages = []
     for fields in (entry, *(value for value in entry.values() if isinstance(value, dict))):
         for key in _MESSAGES:
-            if isinstance(message := fields.get(key), str) and message:
+            message = fields.get(key)
+            if isinstance(message, str) and message:
                 messages.append(" ".join(without_usage(message.strip().splitlines())))
     return messages

@@ -107,7 +107,8 @@ def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, acc
     parts |= {key: extract_core_message(value) for key, value in (match.groupdict() if match else {}).items() if value}
     raised = _quota_arguments(message) if refusal.code == "QUOTA" else ""
     remedy = _choose_remedy(refusal.code, parts, match[0] if match else "")
-    if injected := _INJECTED.search(parts["words"]):
+    injected = _INJECTED.search(parts["words"])
+    if injected:
         own_way = (
             f"Container {injected[0]} comes from an injector, so the preset cannot change it. Ask the injector's owner to make it "
             f"comply, or turn injection off for namespace {namespace}."
@@ -171,7 +172,8 @@ def _quota_arguments(message: str) -> str:
     match = _EXCEEDED.search(message)
     if match is None:
         return ""
-    requested, used = _parse_amounts(match["requested"]), _parse_amounts(match["used"])
+    requested = _parse_amounts(match["requested"])
+    used = _parse_amounts(match["used"])
     if None in (*requested.values(), *used.values()):
         return ""
     hard = {

@@ -111,7 +111,8 @@ def find_remedy(message: str) -> Advice:
     first_error = next(known_errors, None)
     if first_error is not None and "right" in first_error[1]:  # more exact than an instruction
         return first_error[0].remedy.fill(**first_error[1])
-    if instruction := _find_instruction(text):
+    instruction = _find_instruction(text)
+    if instruction:
         return INSTRUCTION + f" {instruction}."
     for error_kind, parts in chain((first_error,) if first_error else (), known_errors):
         if error_kind.remedy is not CONNECT:
@@ -124,7 +125,8 @@ def find_remedy(message: str) -> Advice:
 def _find_instruction(text: str) -> str:
     """The first instruction in a message that a reader can safely follow. Empty if there is none."""
     for match in _INSTRUCTION.finditer(_ASIDE.sub("", text)):
-        instruction, before = match["said"].strip(" \"'"), match.string[: match.start("said")]
+        instruction = match["said"].strip(" \"'")
+        before = match.string[: match.start("said")]
         if _is_attempt(instruction, before) or _CONDITION.search(before) or _HARMFUL.search(text):
             continue
         if not any(pattern.search(instruction) for pattern in (_ELSEWHERE, _REPORT, _ANEW)):

@@ -63,7 +63,8 @@ class _Unknown(NamedTuple):
     command: str = "-n {ns} describe pod {pod}"
 
 
-_DESCRIBE_NODE, _DESCRIBE_CLAIM = "describe node {node}", "-n {ns} describe pvc {name}"
+_DESCRIBE_NODE = "describe node {node}"
+_DESCRIBE_CLAIM = "-n {ns} describe pvc {name}"
 _UNKNOWN: dict[Subject, _Unknown] = {
     "schedule": _Unknown("Pod", "POD-SCHED", UNKNOWN_EVENT, "describe nodes"),
     "pull": _Unknown("Pod", "POD-IMG-TIMEOUT", UNKNOWN_NODE),
@@ -101,7 +102,9 @@ _RPC = LazyRegex(
 #: the API server prints a rejected structure in full, which would displace the field's name
 _STRUCTURE = LazyRegex(r"(?<=Invalid value): [\w.\[\]*&]*\{.{100,}\}(?=: )")
 #: numbers of characters up to which a message is quoted whole, and that are quoted of a longer one at least and at most
-_CORE, _SHORTEST, _LONGEST = 400, 90, 520
+_CORE = 400
+_SHORTEST = 90
+_LONGEST = 520
 #: a clause that states a reason, not only an attempt that has failed, and the number of characters up to which it is kept
 _REASON = LazyRegex(
     r"(?i)\b(?:not found|does not|is not|no such|invalid|unsupported|unknown|missing|exceed\w+|already)\b"
@@ -130,7 +133,8 @@ def find_meaning(subject: Subject, message: str) -> tuple[Entry, dict[str, str]]
     for entry, match in match_entries(load_table(f"events/{subject}"), message):
         if not (is_bare_timeout(match[0]) and has_inner_cause(match)):
             parts = {key: (value or "").strip(" .,") for key, value in match.groupdict().items()}
-            if registry := _REGISTRY.search(message):
+            registry = _REGISTRY.search(message)
+            if registry:
                 parts.setdefault("registry", registry[1])
             return entry, parts
     return None

@@ -56,7 +56,8 @@ _DUMP = LazyRegex(r"0x[0-9a-f]{200,}(?: … [0-9a-f]+)?(?: \(\d+ times\))?$")
 def find_main_error(lines: Sequence[str]) -> str:
     """The message that explains a failure: the innermost cause of an exception, otherwise the main error with the lines
     that it needs. Empty without lines."""
-    if cause := find_innermost_cause(lines):
+    cause = find_innermost_cause(lines)
+    if cause:
         return _add_outer_error(cause, lines)
     entries = _join_continued_lines(lines)
     if not entries:
@@ -116,7 +117,8 @@ def _list_context(entries: list[str], error: str) -> list[str]:
     position = entries.index(error)
     if position == 0:
         return []
-    above, message = entries[position - 1], extract_message(error)
+    above = entries[position - 1]
+    message = extract_message(error)
     if len(message) < _DETAILS and above.endswith(f": {message.partition(': ')[2]}"):
         return [above]  # it has the name of the request
     if not _is_troubled(above) or _is_deprecation(above):
@@ -133,8 +135,10 @@ def _has_common_name(first: str, second: str) -> bool:
 def _list_other_causes(entries: list[str], candidates: list[str]) -> list[str]:
     """The entries that may have the cause if the last candidate is an unknown message."""
     error = candidates[-1]
-    position, level = entries.index(error), read_level(error)
-    above, below = entries[:position], entries[position + 1 :]
+    position = entries.index(error)
+    level = read_level(error)
+    above = entries[:position]
+    below = entries[position + 1 :]
     if level == CALM and not is_wrapper(error):  # nothing marks the line with the cause
         causes = _find_last(candidates, lambda line: is_failure(line) and not is_calm(line))
         causes += takewhile(lambda line: not has_header(line), reversed(candidates[-_PARAGRAPH:]))

@@ -40,11 +40,14 @@ def find_reporter(complaint: Complaint) -> Reporter:
     if finding.code in {"PVC-PROV", "PVC-RESIZE", "MOUNT-FAIL", "POD-ATTACH"}:
         storage_class = _find_storage_class(complaint)
         if storage_class:
-            source, arguments = f"StorageClass {storage_class}", f"get storageclass {quoted(storage_class)} -o yaml"
+            source = f"StorageClass {storage_class}"
+            arguments = f"get storageclass {quoted(storage_class)} -o yaml"
         elif "secrets store" in complaint.text:
-            source, arguments = "the SecretProviderClass", "get secretproviderclasses -A -o yaml"
+            source = "the SecretProviderClass"
+            arguments = "get secretproviderclasses -A -o yaml"
         else:
-            source, arguments = "the pod's volume or its PersistentVolume", "get persistentvolumes -o yaml"
+            source = "the pod's volume or its PersistentVolume"
+            arguments = "get persistentvolumes -o yaml"
         settings = f"The value comes from {source}, or from the storage driver's settings."
         return Reporter("storage", "the storage system", node, settings, kubectl(None, arguments))
     if finding.code in {"POD-CFG", "POD-START", "POD-SANDBOX", "POD-STATE"}:
@@ -83,7 +86,8 @@ _SETTING = LazyRegex(
     r"(?i)\b(?:conf(?:ig\w*)?|option|flag|argument|property|parameter|variable|setting|directive|annotation|URL)s?\b|\s--[a-z]|(?-i:\b[A-Z]+_[A-Z_]+\b)"
 )
 #: settings that disable a protection, and messages that offer a choice of settings
-_UNSAFE, _CHOICE = LazyRegex(r"(?i)insecure|unsafe"), LazyRegex(r"(?i)\beither\b")
+_UNSAFE = LazyRegex(r"(?i)insecure|unsafe")
+_CHOICE = LazyRegex(r"(?i)\beither\b")
 #: a database has the setting that its client reports, and a failed system call is the cause of the errors after it
 _OTHER_CAUSE = LazyRegex(r"SQLException: |\bfailed with error \d+; ")
 _CLAUSES = LazyRegex(r"(?<=[^:\d]): |; | - | -- |\. (?=[A-Z])|, (?:but|because|code=)")
@@ -94,7 +98,8 @@ def derive_option(complaint: Complaint) -> Remedy | None:
     if "tcp://" in complaint.text:  # a Service's variable
         return None
     for statement in load_table("options"):
-        if what := _find_subject(statement, complaint.text):
+        what = _find_subject(statement, complaint.text)
+        if what:
             settings = complaint.settings
             return Remedy(statement.remedies["other"].fill(what=what, settings=settings.text), settings.command)
     return None

@@ -35,7 +35,8 @@ def find_rejection(snapshot: ClusterSnapshot, client: KubeObject, client_error: 
             continue
         for line in reversed(lines):  # a failing client repeats its request, so its rejection is among the last ones
             for reason in client_error.reasons:
-                if match := reason.pattern.search(line):
+                match = reason.pattern.search(line)
+                if match:
                     return Problem(
                         match["reason"],
                         reason.problem.remedy or find_remedy(match["reason"]) or "",

@@ -49,7 +49,8 @@ _SERVICE_NAMESPACE = "svccontroller.k3s.cattle.io/svcnamespace"
 _ENABLED = "svccontroller.k3s.cattle.io/enablelb"
 _TOLERATED_TAINTS = ("node-role.kubernetes.io/", "CriticalAddonsOnly", "node.kubernetes.io/")
 #: annotations of a node with the options of its k3s or RKE2, as a JSON list
-_K3S_OPTIONS, _RKE2_OPTIONS = "k3s.io/node-args", "rke2.io/node-args"
+_K3S_OPTIONS = "k3s.io/node-args"
+_RKE2_OPTIONS = "rke2.io/node-args"
 #: how to remove the ingress controller that a distribution installs, by the name of its Service or DaemonSet
 _BUNDLED_INGRESSES = {
     "kube-system/traefik": "If nothing needs Traefik, start k3s with `--disable traefik`.",
@@ -240,7 +241,8 @@ def _describe_holder(holder: _PortHolder) -> Problem:
 
 def explain_port_conflict(facts: ClusterFacts, ports: Collection[int], service: ObjectRef) -> Problem:
     """Return the problem of a Service whose ServiceLB pods are known to find no node with free ports."""
-    if holder := next(_list_port_holders(facts, ports, service), None):
+    holder = next(_list_port_holders(facts, ports, service), None)
+    if holder:
         return _describe_holder(holder)
     remedy = (
         "Remove the Service or the pod with a hostPort that uses them. k3s starts Traefik on ports 80 and 443 unless you "

@@ -108,7 +108,8 @@ def _check_provisioner(facts: ClusterFacts, storage_class: KubeObject) -> Proble
 
 def _is_driver_missing(facts: ClusterFacts, driver: str) -> bool:
     """False if that is unknown, as for a provisioner that can have any name."""
-    if part := _DEPLOYMENTS.get(driver):
+    part = _DEPLOYMENTS.get(driver)
+    if part:
         running = [each for each in facts.deployments if each.status.number("readyReplicas")]
         names = [f"{each.name} {container.image}" for each in running for container in each.pod_spec.containers]
         return facts.is_readable("Deployment") and not any(part in name for name in names)

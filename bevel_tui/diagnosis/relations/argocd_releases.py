@@ -19,7 +19,8 @@ def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[SnapshotStep]) -> 
         if not step.release or step.cluster != cluster.cluster or place in helms:
             continue
         for key in step.renders:
-            if application := application_of(cluster.find(*key.split("/", 2))):
+            application = application_of(cluster.find(*key.split("/", 2)))
+            if application:
                 applications[place] = application
                 break
     return applications

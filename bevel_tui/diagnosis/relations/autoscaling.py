@@ -43,7 +43,8 @@ def find_newest_answer(events: Iterable[Object]) -> AutoscalerAnswer:
     """Return the newest answer among a pod's events, which are ordered from old to new."""
     newest = AutoscalerAnswer("none")
     for event in map(KubeEvent, events):
-        message, time = event.message, event.last_seen_at or 0.0
+        message = event.message
+        time = event.last_seen_at or 0.0
         if event.reason in _ADDS or (event.reason in _REFUSES and _RETRIES in message):
             newest = AutoscalerAnswer("adds", message, time)
         elif event.reason in _REFUSES or (event.reason == "FailedScheduling" and _by_karpenter(event)):

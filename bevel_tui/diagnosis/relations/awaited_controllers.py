@@ -27,7 +27,8 @@ class Role:
     images of programs with this role."""
 
     def __init__(self, title: str, pattern: str) -> None:
-        self.title, self.pattern = title, LazyRegex(pattern)
+        self.title = title
+        self.pattern = LazyRegex(pattern)
 
 
 _NETWORK_PLUGINS = r"calico|cilium|flannel|weave|antrea|kube-router|aws-node|aws-vpc-cni|multus|canal|kube-ovn|ovn-"

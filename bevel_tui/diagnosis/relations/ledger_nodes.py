@@ -36,7 +36,8 @@ from bevel_tui.records.snapshot import (
 )
 
 #: seconds in which nodes find each other after a start or a join. Simulated nodes need no time, but timestamps have whole seconds
-_DISCOVERY, _SIMULATED_DISCOVERY = 60.0, 2.0
+_DISCOVERY = 60.0
+_SIMULATED_DISCOVERY = 2.0
 #: seconds by which the loss of readiness must follow the start of a container. A restart changes both at once
 _STARTED = 10.0
 #: ``absent``: not installed yet
@@ -136,7 +137,8 @@ def read_shape(document: str) -> LedgerShape | None:
     except BevelError:
         return None
     checks = platform(network.platform.type).checks()
-    nodes, services = list_ledger_nodes(network), list_services(network)
+    nodes = list_ledger_nodes(network)
+    services = list_services(network)
     return LedgerShape(nodes, services, checks.node_metrics(network), network, bool(checks.round_timers))
 
 
@@ -271,7 +273,8 @@ def list_node_pods(cluster: ClusterSnapshot, state: NodeState) -> list[Pod]:
 def is_on_dead_machine(cluster: ClusterSnapshot, pod: Pod) -> bool:
     """Whether a pod's kubelet has stopped reporting. The Lease shows that long before the Node's condition does."""
     name = pod.pod_spec.node_name
-    host, measured = cluster.find("Node", None, name), cluster.measurements.machines.get(name)
+    host = cluster.find("Node", None, name)
+    measured = cluster.measurements.machines.get(name)
     return bool(measured and measured.is_dead) or (host is not None and host.condition("Ready").status == "Unknown")
 
 

@@ -47,7 +47,8 @@ def judge_restart(
 ) -> Restart:
     """Apply the rule for stopping a node to a pod or a release. Empty if it is no working node of a ledger."""
     for network in snapshot.networks:
-        shape, states = read_shape(network.document), list_node_states(snapshot, network)
+        shape = read_shape(network.document)
+        states = list_node_states(snapshot, network)
         for state in states:
             is_meant = (state.cluster, state.node.namespace) == (cluster, namespace) and (
                 state.pod == pod if pod else state.node.release == release
@@ -55,9 +56,11 @@ def judge_restart(
             if shape is None or not is_meant or state.state != "ready" or not stop_rule.is_stoppable(state.node):
                 continue
             counted = {other.node: _count_as(other, states) for other in states}
-            if objection := stop_rule.find_objection(shape.services, state.node, counted):
+            objection = stop_rule.find_objection(shape.services, state.node, counted)
+            if objection:
                 return Restart(objection=f"bevel-tui will not restart {state.node} now: {objection}.")
-            if paused := stop_rule.list_paused_services(shape.services, state.node):
+            paused = stop_rule.list_paused_services(shape.services, state.node)
+            if paused:
                 return Restart(pause=stop_rule.make_sentence(stop_rule.describe_pause(paused, [state.node])))
             return Restart()
     return Restart()

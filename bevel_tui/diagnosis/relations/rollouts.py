@@ -21,7 +21,8 @@ from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 #: label of a StatefulSet's pod with the revision of its template
 REVISION = "controller-revision-hash"
 #: timeouts in seconds until a new pod is ready, and until an old one has ended after its grace period
-STARTING, ENDING = 180.0, 120.0
+STARTING = 180.0
+ENDING = 120.0
 #: seconds for which a pod must have been ready before failed connections to it count
 SETTLED = 30.0
 #: seconds by which an age may be too high, because timestamps have whole seconds and a clock skew of 2 s is ignored

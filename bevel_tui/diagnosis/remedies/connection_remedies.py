@@ -58,9 +58,11 @@ def derive_api_server(complaint: Complaint) -> Remedy | None:
             kubectl(None, "get pods -n kube-system -o wide"),
         )
     node = complaint.pod.pod_spec.node_name
-    where, arguments = "the node", "get pods -n kube-system -o wide"
+    where = "the node"
+    arguments = "get pods -n kube-system -o wide"
     if node:
-        where, arguments = f"node {node}", f"get pods -A -o wide --field-selector spec.nodeName={node}"
+        where = f"node {node}"
+        arguments = f"get pods -A -o wide --field-selector spec.nodeName={node}"
     return Remedy(
         f"The API server at {match['server']} is not responding to requests from {where}. Check that this is still its address. If so, check "
         "kube-proxy on that node (or the network plugin that replaces it), and firewalls between the node and the control plane.",
@@ -74,7 +76,8 @@ def derive_target(complaint: Complaint) -> Remedy | None:
     if not states_failed_connection(complaint.text) or not cluster.knows("Service"):
         return None
     for match in _ADDRESS.finditer(complaint.text):
-        host, port = match["host"], int(match["port"])
+        host = match["host"]
+        port = int(match["port"])
         if NO_HOST.search(host):
             continue
         if host == "localhost" or host.startswith("127."):
@@ -137,7 +140,8 @@ def _uses_service_ports(service: KubeService, host: str) -> bool:
 
 
 def _describe_service(complaint: Complaint, service: KubeService, host: str, port: int) -> Remedy:
-    place, service_name = service.namespace or "", service.name
+    place = service.namespace or ""
+    service_name = service.name
     ports = [each.number("port") for each in service.ports]
     if ports and port not in ports and _uses_service_ports(service, host):
         return Remedy(

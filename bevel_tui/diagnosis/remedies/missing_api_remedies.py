@@ -42,9 +42,11 @@ def derive_right(complaint: Complaint) -> Remedy | None:
         )
     place = match["place"]
     resource = f"{match['resource']}.{match['group']}" if match["group"] else match["resource"]
-    kinds, where = "ClusterRole and a ClusterRoleBinding", "all namespaces"
+    kinds = "ClusterRole and a ClusterRoleBinding"
+    where = "all namespaces"
     if place:
-        kinds, where = "Role and a RoleBinding", f"namespace {place}"
+        kinds = "Role and a RoleBinding"
+        where = f"namespace {place}"
     text = f"ServiceAccount {match['namespace']}/{match['account']} needs a {kinds} to {match['verb']} {resource} in {where}."
     if complaint.finding.kind == "Challenge" and not place:
         return Remedy(
@@ -228,7 +230,8 @@ def derive_object(complaint: Complaint) -> Remedy | None:
     for match in _MISSING.finditer(complaint.text):
         if states_failed_connection(complaint.text[match.end() :]):
             continue  # nobody could look for the object
-        if kind := _read_kind(match):
+        kind = _read_kind(match)
+        if kind:
             return _advise_on_missing_object(complaint, kind, match["name"] or match["other_name"])
     return None
 
@@ -258,7 +261,8 @@ def _advise_on_missing_object(complaint: Complaint, kind: str, name: str) -> Rem
             kubectl(None, f"get secrets -A --field-selector {quoted(f'metadata.name={name}')}"),
         )
     text = _CREATORS.get(kind, _ANY).format(kind=kind, name=name, workload=" ".join(complaint.workload))
-    if similar := get_close_matches(name.rpartition("/")[2], _list_names(complaint, kind), n=1):
+    similar = get_close_matches(name.rpartition("/")[2], _list_names(complaint, kind), n=1)
+    if similar:
         text += f" The cluster has {kind} {similar[0]}."
     place = None if kind in _CLUSTER_WIDE else complaint.finding.namespace
     return Remedy(text, kubectl(place, f"get {kind.lower()}"))
@@ -305,7 +309,8 @@ def derive_field(complaint: Complaint) -> Remedy | None:
     match = _FIELD.search(complaint.text)
     if match is None:
         return None
-    settings, workload = complaint.settings, " ".join(complaint.workload)
+    settings = complaint.settings
+    workload = " ".join(complaint.workload)
     if match["refused"]:
         return Remedy(
             f"An admission plugin in the API server forbids {match['refused']}. Disable this plugin (SecurityContextDeny forbids most "
@@ -326,7 +331,8 @@ def derive_field(complaint: Complaint) -> Remedy | None:
         )
     verb = "Set" if match["error"] == "Required value" else "Correct"
     origin = f" {settings.text}" if complaint.network else ""
-    if webhooks := _list_pod_mutators(complaint):
+    webhooks = _list_pod_mutators(complaint)
+    if webhooks:
         origin += f" If the template is valid, a mutating webhook has changed the pod: check {', '.join(webhooks[:3])}."
     elif match["error"] == "Duplicate value" and 'Pod "' in complaint.text:  # the API server has accepted the template
         origin += " If the template has this entry only once, a mutating webhook adds the second. Rename the one in the template."

@@ -19,7 +19,8 @@ _PRIVATE_DATA = "Private data that no other peer stores will be lost."
 
 def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: PathPod, state: NodeState) -> str:
     """The steps to sync the node again, one on each line, or else a warning to keep its volume."""
-    claims, source = list_claim_names(path_pod.pod), _find_source(network, health, state)
+    claims = list_claim_names(path_pod.pod)
+    source = _find_source(network, health, state)
     if source is None or not claims:
         return _KEEP_VOLUME
     namespace = state.node.namespace

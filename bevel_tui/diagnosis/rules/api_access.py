@@ -12,7 +12,8 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds: limit for the latency of a small answer; limit for the difference between clocks
-SLOW, SKEW = 2.0, 30.0
+SLOW = 2.0
+SKEW = 30.0
 #: the oldest minor version that Bevel v1.3.0's documentation names (docs: prerequisites, Kubernetes 1.28)
 OLDEST = (1, 28)
 
@@ -78,7 +79,8 @@ def is_answering(cluster: ClusterSnapshot) -> bool:
 
 def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
     """Report a cluster that does not answer, or does not accept the credentials."""
-    access, name = cluster.access, cluster.cluster
+    access = cluster.access
+    name = cluster.cluster
     if access.state not in _STATES:
         return
     code, cause, remedy = _STATES[access.state]
@@ -86,13 +88,16 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
         remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
     command = "kubectl config get-contexts" if code == "CTX-MISSING" else kubectl(None, "version")
     evidence = (access.message, f"server {access.server}" if access.server else "")
-    cause, remedy = cause.format(name=name), remedy.format(name=name)
+    cause = cause.format(name=name)
+    remedy = remedy.format(name=name)
     yield locate_cluster(name).report(code, cause, remedy, command=command, evidence=evidence)
 
 
 def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report a slow API server, a different clock, an old version, or kinds that cannot be read."""
-    access, name, item = cluster.access, cluster.cluster, locate_cluster(cluster.cluster)
+    access = cluster.access
+    name = cluster.cluster
+    item = locate_cluster(cluster.cluster)
     if access.latency is not None and access.latency > SLOW:
         cause = f"The API server for cluster {name} took {access.latency:.1f} s to respond to a small request."
         remedy = "Check the load on the control plane and the network connection to it."
@@ -112,9 +117,11 @@ def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterat
 
 def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
     restrictions = []
-    if nowhere := sorted(cluster.unreadable.keys() - cluster.objects.keys()):
+    nowhere = sorted(cluster.unreadable.keys() - cluster.objects.keys())
+    if nowhere:
         restrictions.append(f"you cannot read: {', '.join(nowhere)}")
-    if partly := sorted(cluster.unreadable.keys() & cluster.objects.keys()):
+    partly = sorted(cluster.unreadable.keys() & cluster.objects.keys())
+    if partly:
         restrictions.append(f"you can read these kinds only in some namespaces: {', '.join(partly)}")
     if not cluster.namespaces:
         remedy = "Ask the cluster's owner for get, list and watch permissions, or specify the namespaces that you can read (-n)."
@@ -122,7 +129,8 @@ def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
         remedy = "The pods in your namespaces were diagnosed. If no finding explains a problem, ask the cluster's owner to run the diagnosis."
     else:
         remedy = "Ask the cluster's owner for get, list and watch permissions."
-    cause, errors = f"In cluster {cluster.cluster}, {'; '.join(restrictions)}.", sorted(cluster.unreadable.values())
+    cause = f"In cluster {cluster.cluster}, {'; '.join(restrictions)}."
+    errors = sorted(cluster.unreadable.values())
     command = kubectl(None, "auth can-i --list")
     return locate_cluster(cluster.cluster).report("RBAC-READ", cause, remedy, command=command, evidence=errors[:3])
 

@@ -65,10 +65,13 @@ def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> 
         if age(snapshot, route.created_at) < _ROUTE:
             continue
         cause = f"{kind} {route.name} needs the certificate in Secret {secret}, which does not exist"
-        remedy, arguments = "Reinstall the release that creates it.", "get secrets"
-        if refusal := _find_issuing_error(snapshot, namespace, secret):
+        remedy = "Reinstall the release that creates it."
+        arguments = "get secrets"
+        refusal = _find_issuing_error(snapshot, namespace, secret)
+        if refusal:
             cause += f": cert-manager cannot issue it ({extract_core_message(refusal)})"
-            remedy, arguments = find_remedy(refusal) or UNKNOWN_EVENT, "get certificates,certificaterequests,issuers"
+            remedy = find_remedy(refusal) or UNKNOWN_EVENT
+            arguments = "get certificates,certificaterequests,issuers"
         yield locate(snapshot, kind, route).report(
             "TLS-MISSING",
             f"{cause}.",
@@ -129,10 +132,12 @@ def _list_tls_secrets(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObje
     for route in snapshot.of("Ingress"):
         rule_hosts = tuple(rule.text("host") for rule in route.spec.parts("rules"))
         for entry in route.spec.parts("tls"):
-            if secret := entry.text("secretName"):
+            secret = entry.text("secretName")
+            if secret:
                 yield "Ingress", route, secret, entry.texts("hosts") or rule_hosts
     for route in snapshot.of("Host"):
-        secret, host = route.spec.text("tlsSecret", "name"), route.spec.text("hostname")
+        secret = route.spec.text("tlsSecret", "name")
+        host = route.spec.text("hostname")
         # the Secrets of other namespaces are not read
         if secret and route.spec.value("tlsSecret", "namespace") in {None, route.namespace}:
             yield "Host", route, secret, () if "*" in host else (host,)
@@ -140,7 +145,8 @@ def _list_tls_secrets(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObje
 
 def covers_host(pattern: str, host: str) -> bool:
     """Whether a certificate's name matches a host (RFC 6125: a wildcard replaces the whole left-most label)."""
-    pattern, host = pattern.lower().rstrip("."), host.lower().rstrip(".")
+    pattern = pattern.lower().rstrip(".")
+    host = host.lower().rstrip(".")
     if pattern.startswith("*."):
         return host.partition(".")[2] == pattern[2:] or host == pattern
     return pattern == host

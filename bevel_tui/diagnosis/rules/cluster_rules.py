@@ -18,7 +18,11 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 
 WEBHOOK_KINDS = ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration")
 #: seconds for which these states are normal
-_NODE, _TERMINATING, _DEFINED, _WEBHOOK, _DNS = 10.0, 60.0, 20.0, 60.0, 60.0
+_NODE = 10.0
+_TERMINATING = 60.0
+_DEFINED = 20.0
+_WEBHOOK = 60.0
+_DNS = 60.0
 #: taints of new nodes that a controller or agent removes [kubernetes: cloud-provider/api; Cluster API; CSI and CNI drivers]
 _UNINITIALIZED = LazyRegex(r"/uninitialized$|/agent-not-ready$")
 _INITIALIZED = 120.0
@@ -48,7 +52,8 @@ def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
         yield from _report_uninitialized_node(snapshot, node)
     if nodes and all(node.spec.flag("unschedulable") for node in nodes):
         cause = f"All {len(nodes)} nodes in cluster {snapshot.cluster} are cordoned."
-        remedy, command = load_advice("uncordon"), kubectl(None, "get nodes")
+        remedy = load_advice("uncordon")
+        command = kubectl(None, "get nodes")
         yield locate_cluster(snapshot.cluster).report("NODE-CORDONED", cause, remedy, command=command)
 
 
@@ -66,13 +71,15 @@ def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], c
     first, *others = nodes
     condition = first.condition(condition_type)
     code, state, remedy = _NODES[condition_type]
-    cause, command = f"Node {first.name} is {state}", kubectl(None, f"describe node {first.name}")
+    cause = f"Node {first.name} is {state}"
+    command = kubectl(None, f"describe node {first.name}")
     if others:
         cause = f"{len(nodes)} nodes are {state}: {abbreviate([node.name for node in nodes], 5)}"
     if condition_type == "Ready" and condition.message:
         explanation = explain("node", condition.message, first)
         cause += f". On {first.name}, {explanation.cause}" if others else f": {explanation.cause}"
-        remedy, command = explanation.remedy, explanation.command
+        remedy = explanation.remedy
+        command = explanation.command
     return locate(snapshot, "Node", first).report(
         code,
         f"{cause}.",
@@ -204,10 +211,12 @@ def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
 def _report_dead_webhook(
     snapshot: ClusterSnapshot, config: ClusterItem, hook: JsonView, service: ObjectReference
 ) -> Finding:
-    state, command = "has no ready endpoint", kubectl(service.namespace, "get pods,endpointslices")
+    state = "has no ready endpoint"
+    command = kubectl(service.namespace, "get pods,endpointslices")
     remedy = "Start the webhook's pods, or delete the configuration if the software was uninstalled."
     if snapshot.find("Service", service.namespace, service.name) is None:
-        state, command = "does not exist", config.kubectl("describe")
+        state = "does not exist"
+        command = config.kubectl("describe")
         remedy = "The webhook's software was uninstalled. Delete the webhook configuration, or reinstall the software."
     groups = [group for rule in hook.parts("rules") for group in rule.texts("apiGroups")] or ["*"]
     return config.report(

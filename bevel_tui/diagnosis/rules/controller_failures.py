@@ -40,7 +40,8 @@ def report_programs_without_pods(snapshot: ClusterSnapshot, pending: Pending) ->
             continue
         message = failure.message or failure.reason
         remedy: str = find_remedy(message) or UNKNOWN_EVENT
-        if account := MISSING_ACCOUNT.search(message):
+        account = MISSING_ACCOUNT.search(message)
+        if account:
             remedy = f"Create ServiceAccount {account['name']} in namespace {workload.namespace}, as described in the program's installation guide."
         yield locate(snapshot, "Deployment", workload).report(
             "WL-CREATE",
@@ -99,7 +100,8 @@ def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
         match = _ZONES.search_lines(reversed(lines))
         if match is None:
             continue
-        if skipped_hosts := [host for host in hosts if _is_skipped(host, match)]:
+        skipped_hosts = [host for host in hosts if _is_skipped(host, match)]
+        if skipped_hosts:
             pod_namespace, pod_name, _ = key.split("/")
             yield ClusterItem(snapshot.cluster, "Pod", pod_namespace, pod_name).report(
                 "POD-LOG",

@@ -146,7 +146,8 @@ class DependencyGraph:
     def list_nearest(self, finding: Finding) -> Iterator[ClusterItem]:
         """What a finding blames, the webhooks that it quotes, the dependencies of its object, the snapshot from which its volume
         cannot be restored, and the DNS server if a lookup has failed."""
-        here, cluster = locate_finding(finding), self._get_cluster(finding.cluster)
+        here = locate_finding(finding)
+        cluster = self._get_cluster(finding.cluster)
         yield from (parse_key(finding.cluster, blamed) for blamed in finding.blames)
         hooks = {match["webhook"] for match in map(_FAILED_WEBHOOK.search, finding.evidence) if match}
         for kind, config in list_objects(cluster, WEBHOOK_KINDS if hooks else ()):
@@ -235,7 +236,8 @@ class DependencyGraph:
         owned: dict[ClusterItem, list[ClusterItem]] = {}
         for cluster, kind in product(self.snapshot.clusters, ("Pod", "ReplicaSet")):
             for obj in cluster.of(kind):
-                here, owner = locate(cluster, kind, obj), obj.owner
+                here = locate(cluster, kind, obj)
+                owner = obj.owner
                 owned.setdefault(here._replace(kind=owner.kind, name=owner.name), []).append(here)
         return owned
 
@@ -270,7 +272,8 @@ class DependencyGraph:
         if account and is_missing(cluster, "ServiceAccount", here.namespace, account):
             yield here._replace(kind="ServiceAccount", name=account)
         yield from self._missing_job_results(cluster, here._replace(kind=workload[0], name=workload[1]))
-        if node := pod.pod_spec.node_name:
+        node = pod.pod_spec.node_name
+        if node:
             yield ClusterItem(cluster.cluster, "Node", "", node)
 
     def _missing_job_results(self, cluster: ClusterSnapshot, workload: ClusterItem) -> Iterator[ClusterItem]:
@@ -360,13 +363,15 @@ class DependencyGraph:
                     if host.name.endswith(f":{endpoint.port}") or host.name in {endpoint.host, endpoint.id}:
                         yield from self._needs_of_endpoint(network, endpoint)
                 elif host.name in {endpoint.host, endpoint.id, f"{endpoint.host}:{endpoint.port}"}:
-                    if (own_host := ClusterItem(endpoint.cluster, "Host", "", endpoint.host)) != host:
+                    own_host = ClusterItem(endpoint.cluster, "Host", "", endpoint.host)
+                    if own_host != host:
                         yield own_host
                     yield from self._needs_of_endpoint(network, endpoint)
 
     def _needs_of_endpoint(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[ClusterItem]:
         """The objects behind a host name of the ledger: the gateway's Service, then the component's."""
-        if domain := network.domains.get(endpoint.cluster):
+        domain = network.domains.get(endpoint.cluster)
+        if domain:
             yield ClusterItem(endpoint.cluster, "Domain", "", domain)
         yield from _list_claiming_routes(self._get_cluster(endpoint.cluster), endpoint)
         yield from self._find_damaged_routes(network, endpoint)
@@ -381,7 +386,8 @@ class DependencyGraph:
 
     def _find_damaged_routes(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[ClusterItem]:
         """The changed and deleted routes of an endpoint's release, and of the release that adds routes to it."""
-        place, releases = (endpoint.cluster, endpoint.service_namespace), {endpoint.release}
+        place = (endpoint.cluster, endpoint.service_namespace)
+        releases = {endpoint.release}
         for step in network.steps:
             if (step.cluster, step.namespace) == place and _has_routes_of(step, endpoint.release):
                 releases.add(str(step.release))
@@ -464,12 +470,14 @@ def _list_other_needs(cluster: ClusterSnapshot, subject: ClusterItem, obj: KubeO
                 yield locate(cluster, "Kustomization", kustomization)
     elif subject.kind == "PersistentVolumeClaim":
         yield from (locate(cluster, "Pod", helper) for helper in find_failed_helpers(cluster, obj))
-        if class_name := obj.spec.text("storageClassName"):
+        class_name = obj.spec.text("storageClassName")
+        if class_name:
             yield ClusterItem(subject.cluster, "StorageClass", "", class_name)
 
 
 def _list_route_needs(cluster: ClusterSnapshot, subject: ClusterItem, route: KubeObject) -> Iterator[ClusterItem]:
-    if class_name := route.spec.text("ingressClassName"):
+    class_name = route.spec.text("ingressClassName")
+    if class_name:
         yield ClusterItem(subject.cluster, "IngressClass", "", class_name)
     for service in list_backend_services(route, subject.kind):
         yield parse_key(subject.cluster, f"Service/{service}")

@@ -9,7 +9,8 @@ from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 
-_PROGRAM, _PRESET_OPTION = "bevel-tui ", " --preset FILE"
+_PROGRAM = "bevel-tui "
+_PRESET_OPTION = " --preset FILE"
 
 
 def report_exposed_organizations(snapshot: Snapshot) -> Iterator[Finding]:

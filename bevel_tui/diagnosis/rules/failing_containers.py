@@ -37,7 +37,8 @@ from bevel_tui.records.text.quantities import number
 #: number of failures after which a container no longer counts as waiting for another object
 TRIES = 3
 #: seconds for which a running pod may be unready, and that a deleted pod gets after its grace period
-UNREADY, GONE = 180.0, 120.0
+UNREADY = 180.0
+GONE = 120.0
 #: whether a sandbox fails because of its network or because of the container runtime
 _NETWORK = LazyRegex(r"(?i)\bnetwork\b|\bcni\b|hostport")
 #: kubelet: kuberuntime_manager.go, "Container %s failed liveness probe, will be restarted"
@@ -67,7 +68,8 @@ _LISTENING = LazyRegex(r"(?i)\blistening (?:on|at):? (?:\w+://)?([\w.:\[\]]*:\d{
 #: reasons of warnings that do not explain why a container exits
 _HARMLESS = frozenset({"DNSConfigForming", "FailedToRetrieveImagePullSecret", "ProbeWarning", *_FAILED_STOPS})
 #: programs that reserve memory for every file that they may open, and the seconds within which they do so
-_SIZED_BY_FILES, _STARTING = LazyRegex(r"haproxy|couchdb|mysql|rabbitmq"), 30.0
+_SIZED_BY_FILES = LazyRegex(r"haproxy|couchdb|mysql|rabbitmq")
+_STARTING = 30.0
 _KILLED = 137
 #: exit codes of programs that could not write a last message: 128 plus the number of a signal [signal(7)]
 _SIGNALS = {
@@ -128,14 +130,18 @@ def _keeps_crashing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerSta
 
 
 def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
-    exit_code, log = _find_last_end(container).exit_code, read_log(snapshot, pod, container.name)
-    lines, warning, count = select_error_lines(log), find_unusual_warning(snapshot, pod), count_failures(container)
+    exit_code = _find_last_end(container).exit_code
+    log = read_log(snapshot, pod, container.name)
+    lines = select_error_lines(log)
+    warning = find_unusual_warning(snapshot, pod)
+    count = count_failures(container)
     reason, remedy = _explain_crash(exit_code, lines, warning)
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.restarts else "")
     if not reason and f"{pod.namespace}/{pod.name}/{container.name}" not in snapshot.logs:
         remedy = _UNAVAILABLE_LOG
     elif not (exit_code or lines or warning):  # Besu does so [besu: RocksDBTransaction, System.exit(0)]
-        remedy, arguments = _CHECK_FULL_DISK, f"delete pod {pod.name}"
+        remedy = _CHECK_FULL_DISK
+        arguments = f"delete pod {pod.name}"
     elif not log and not reason:
         remedy = _TRACE_SCRIPT
     code, title = ("POD-INIT", "Init container") if container in pod.init_statuses else ("POD-CRASH", "Container")
@@ -166,7 +172,8 @@ def _explain_crash(exit_code: int, lines: Sequence[str], warning: str) -> tuple[
 
 def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerStatus) -> Finding:
     """Report POD-OOM for a container whose last run was killed."""
-    container, ended = status.name, _find_last_end(status)
+    container = status.name
+    ended = _find_last_end(status)
     limit = _find_memory_limit(pod, container)
     reason = "it exceeded its memory limit"
     remedy = (
@@ -280,7 +287,8 @@ def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str])
 def _explain_probe_failure(snapshot: ClusterSnapshot, pod: Pod, failure: str) -> tuple[str, str, tuple[str, ...]]:
     """What the log adds to a probe's message: a sentence, the remedy for both, and the lines. Each may be empty."""
     log = [line for status in pod.all_statuses if not status.is_ready for line in read_log(snapshot, pod, status.name)]
-    if wrong_address := _explain_wrong_address(failure, log):
+    wrong_address = _explain_wrong_address(failure, log)
+    if wrong_address:
         return wrong_address
     errors = select_error_lines(log) if any(map(is_complaint, log)) else ()
     error = quote(find_main_error(errors))
@@ -294,7 +302,8 @@ def _explain_wrong_address(failure: str, log: list[str]) -> tuple[str, str, tupl
         return None
     port = refusal["port"]
     listener = re.compile(rf"listen.*(?:127\.0\.0\.1|localhost):{port}\b", re.IGNORECASE)
-    if line := next(filter(listener.search, log), None):
+    line = next(filter(listener.search, log), None)
+    if line:
         remedy = "The kubelet connects to the pod's address. Configure the program to listen on 0.0.0.0."
         return f" It only listens on the loopback address: {quote(extract_message(line))}", remedy, (line,)
     # other probes may have stopped the program before it has opened all ports
@@ -307,7 +316,8 @@ def _explain_wrong_address(failure: str, log: list[str]) -> tuple[str, str, tupl
 def _advise_on_probe(failure: str, error: str, *, has_error: bool) -> str:
     # a program that has not started properly does not serve the path yet
     meaning = None if has_error and _WRONG_PATH.search(failure) else find_meaning("probe", failure)
-    if known_remedy := meaning[0].remedy if meaning else find_remedy(error):
+    known_remedy = meaning[0].remedy if meaning else find_remedy(error)
+    if known_remedy:
         return known_remedy
     if has_error and not _PROBE_TIMEOUT.search(failure):
         return UNKNOWN  # advice on the probe's settings does not fit a program that reports a problem itself
@@ -330,7 +340,8 @@ def _list_other_addresses(log: list[str], port: str) -> list[str]:
 
 
 #: seconds of readiness after which a restart is over; restarts from which it is still worth a warning
-_RECOVERED, _REPEATED_KILLS = 45.0, 3
+_RECOVERED = 45.0
+_REPEATED_KILLS = 3
 
 
 def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -401,7 +412,8 @@ def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
             message = pod.status.text("message")
             yield report_message("evict", snapshot, pod, message, f"Pod {pod.name} was evicted", blames=blame_node(pod))
         # deletionTimestamp is the end of the grace period [kubernetes: meta/v1, ObjectMeta]
-        if (overdue := age(snapshot, pod.meta.time("deletionTimestamp"))) >= GONE:
+        overdue = age(snapshot, pod.meta.time("deletionTimestamp"))
+        if overdue >= GONE:
             yield _report_terminating_pod(snapshot, pod, overdue)
 
 
@@ -412,7 +424,8 @@ def _report_terminating_pod(snapshot: ClusterSnapshot, pod: Pod, overdue: float)
         "Check the kubelet and the container runtime on the pod's node. Force the deletion only if that machine is permanently "
         "shut down. Otherwise, two pods could write to the same volume and damage its data."
     )
-    if failures := _list_events(snapshot, pod, *_FAILED_STOPS):
+    failures = _list_events(snapshot, pod, *_FAILED_STOPS)
+    if failures:
         cause += f": {quote(extract_core_message(failures[0].message))}"
     elif finalizers:
         cause += f": it still has the finalizer {finalizers[0]}"

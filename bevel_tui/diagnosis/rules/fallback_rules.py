@@ -40,7 +40,8 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 #: codes of this module; `diagnose` drops their findings if others explain them
 CODES = frozenset({"EVENT", "CONDITION", "POD-STATE"})
 #: seconds for which an object may have a problem, and after which the problem is an error
-_PATIENCE, _LASTING = 60.0, 180.0
+_PATIENCE = 60.0
+_LASTING = 180.0
 #: minimum number of a warning's occurrences if the object's state is unknown
 _OFTEN = 3
 #: reasons of warnings that only describe waits and retries, or that other rules evaluate
@@ -99,7 +100,8 @@ def report_unnamed_problems(snapshot: ClusterSnapshot) -> list[Finding]:
 def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[Finding]:
     """Report EVENT for objects whose last event is a warning, and which do not work or whose state is unknown."""
     for kind, obj in _list_warned_objects(snapshot):
-        warning, broken_for = _recent_warning(snapshot, obj, kind), _measure_outage(snapshot, kind, obj)
+        warning = _recent_warning(snapshot, obj, kind)
+        broken_for = _measure_outage(snapshot, kind, obj)
         if warning is None or not (warning.count >= _OFTEN if broken_for is None else broken_for >= _PATIENCE):
             continue
         item = locate(snapshot, kind, obj)
@@ -110,7 +112,8 @@ def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[Finding]:
 def _report_words(code: str, item: ClusterItem, subject: str, reason: str, message: str, remedy: str = "") -> Finding:
     """The finding for the words of the cluster, which follow the `subject` in its cause."""
     message = message or reason
-    cause, remedy = f"{subject}: {extract_core_message(message)}.", remedy or find_remedy(message) or UNKNOWN_EVENT
+    cause = f"{subject}: {extract_core_message(message)}."
+    remedy = remedy or find_remedy(message) or UNKNOWN_EVENT
     return item.report(code, cause, remedy, command=item.kubectl("describe"), evidence=(f"{reason}: {message}",))
 
 
@@ -122,7 +125,8 @@ def _list_warned_objects(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeO
             subject = event.subject
             subjects.setdefault((subject.kind, subject.namespace, subject.name), subject)
     for key, subject in subjects.items():
-        if obj := snapshot.find(*key):
+        obj = snapshot.find(*key)
+        if obj:
             yield subject.kind, obj
         elif subject.kind not in _WATCHED:
             yield subject.kind, KubeObject({"metadata": subject.json})
@@ -185,7 +189,8 @@ def _list_lasting_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) 
 
 
 def _list_certificate_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
-    state, issuing = obj.status.text("state") or "not ready", obj.condition("Issuing")
+    state = obj.status.text("state") or "not ready"
+    issuing = obj.condition("Issuing")
     if obj.is_ready or state in {"valid", "ready"}:
         return
     message = obj.condition("Denied").message or obj.status.text("reason") or obj.condition("Ready").message
@@ -196,7 +201,8 @@ def _list_certificate_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObje
 
 
 def _list_secret_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
-    if failure := next((condition for condition in obj.conditions if condition.is_false), None):
+    failure = next((condition for condition in obj.conditions if condition.is_false), None)
+    if failure:
         # External Secrets only writes the provider's error to an event
         yield ObjectCondition({**failure, "message": (_recent_warning(snapshot, obj, kind) or failure).message})
 
@@ -248,7 +254,8 @@ def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectConditio
 
 
 def _report_rejected_pod(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Finding]:
-    reason, message = pod.status.text("reason"), pod.status.text("message")
+    reason = pod.status.text("reason")
+    message = pod.status.text("message")
     is_rejected = pod.phase == "Failed" and message and reason != "Evicted"
     if is_rejected and not pod.is_being_deleted and not is_replaced(snapshot, pod):
         effect = f"Pod {pod.name} was stopped by its node {pod.pod_spec.node_name} ({reason})"

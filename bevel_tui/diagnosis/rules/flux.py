@@ -69,7 +69,8 @@ def report_flux_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
             for source_kind, source in _list_failed_sources(snapshot, obj)[:1]:
                 yield _report_failure(snapshot, source_kind, source, ())
                 blames.append(identify_object(source_kind, source))
-            if dependency := _DEPENDENCY.search(ready.message):
+            dependency = _DEPENDENCY.search(ready.message)
+            if dependency:
                 blames.append(f"{kind}/{dependency['release']}")
             yield _report_failure(snapshot, kind, obj, blames)
 

@@ -146,7 +146,8 @@ def _missing_finding(
     had_keys = with_keys(snapshot, network.name).intersection(organizations)
     has_stopped = any(_has_no_release(snapshot, network, name) for name in had_keys)
     was_removed = any(has_claims(cluster, step) for step in missing)
-    remedy, command = "Deploy again to resume the deployment.", bevel_tui_command(network.name)
+    remedy = "Deploy again to resume the deployment."
+    command = bevel_tui_command(network.name)
     if was_removed:
         remedy = "Deploy again. The nodes continue with their volumes."
     if lost:  # the record that the command reads may be lost, too
@@ -183,11 +184,16 @@ def list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult
 
 def _refusal_finding(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> Finding:
     """Report HELM-MISSING at the first release that the refusal keeps from being installed, or else LEDGER-BLOCKED."""
-    cluster, organization = snapshot.cluster(refusal.cluster), refusal.facts.get("organization")
-    code, kind, name = "LEDGER-BLOCKED", "Organization", organization or network.name
+    cluster = snapshot.cluster(refusal.cluster)
+    organization = refusal.facts.get("organization")
+    code = "LEDGER-BLOCKED"
+    kind = "Organization"
+    name = organization or network.name
     for step in network.steps:
         if step.organization == organization and step.release and not (cluster and is_installed(cluster, step)):
-            code, kind, name = "HELM-MISSING", "Release", step.release
+            code = "HELM-MISSING"
+            kind = "Release"
+            name = step.release
             break
     cause = f"{refusal.summary}. bevel-tui refuses to deploy."
     return ClusterItem(refusal.cluster, kind, refusal.facts.get("namespace", ""), name).report(
@@ -216,7 +222,8 @@ def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
     failure is outdated otherwise."""
     networks = {network.name: network for network in snapshot.networks}
     for result in (check for check in snapshot.checks if check.id == "last-run"):
-        network, cluster = networks.get(result.facts.get("network", "")), snapshot.cluster(result.cluster)
+        network = networks.get(result.facts.get("network", ""))
+        cluster = snapshot.cluster(result.cluster)
         if network and cluster and (step := _find_failed_step(snapshot, network, cluster, result)):
             yield locate_release(step).report(
                 "RUN-FAILED",
@@ -264,7 +271,8 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
         deleted = _list_deleted_objects(cluster, step) if step.managed else []
         if not deleted or at_work(snapshot, network.name):
             continue
-        if release := find_deployed(cluster, step):
+        release = find_deployed(cluster, step)
+        if release:
             yield _report_deleted_of_release(network.name, release, *deleted)
         elif step.kind == "secret" and _has_deployed_release(cluster, step.namespace):
             for item in deleted:
@@ -286,7 +294,8 @@ def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[
 def _report_deleted_of_release(
     network: str, release: ReleaseState, first: ClusterItem, *others: ClusterItem
 ) -> Finding:
-    remedy, command = _RECREATE, bevel_tui_command(network)
+    remedy = _RECREATE
+    command = bevel_tui_command(network)
     if release.network is None:  # a deployment does not repair what another program installed
         remedy, command = advise_rollback(release.name, release.namespace, release.revision)
     cause = f"{first.kind} {first.name} is missing, although release {release.name}, which created it, is installed."
@@ -321,7 +330,8 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
 
 def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: bool) -> ClusterItem | None:
     """The object that has created the results of a step. None if it may not have done so yet."""
-    if jobs := list_rendered(cluster, step, "Job"):
+    jobs = list_rendered(cluster, step, "Job")
+    if jobs:
         is_settled = all(age(cluster, job.condition("Complete").changed_at) >= _RESULT for job in jobs)
         return locate(cluster, "Job", jobs[-1]) if is_settled else None
     for stateful_set in reversed(list_rendered(cluster, step, "StatefulSet") if step.managed and has_keys else []):

@@ -48,7 +48,8 @@ def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
-    image, reason = repr(quote(_image_of(pod, container))), container.waiting.reason
+    image = repr(quote(_image_of(pod, container)))
+    reason = container.waiting.reason
     problem = f"the image {image} is not on its node, and its imagePullPolicy is Never"
     remedy = "Load the image onto the node, or change imagePullPolicy from Never to IfNotPresent."
     if reason == "InvalidImageName":
@@ -56,7 +57,8 @@ def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: Conta
         remedy = compose_advice(
             "Correct the image name in <<chart-values>>, and put a numeric tag in quotation marks. Then deploy again."
         )
-    cause, evidence = f"Container {container.name} cannot start: {problem} ({reason}).", (container.waiting.message,)
+    cause = f"Container {container.name} cannot start: {problem} ({reason})."
+    evidence = (container.waiting.message,)
     return locate(snapshot, "Pod", pod).report("POD-IMG-NAME", cause, remedy, evidence=evidence, terminal=True)
 
 
@@ -121,7 +123,8 @@ def _choose_pull_message(texts: Sequence[str], image: str) -> str:
 def _explain_pull(message: str, pod: Pod, image: str) -> tuple[Problem, str]:
     """The problem, and for a known message its cause without the registry's words, which are in the evidence."""
     explain_pull = partial(explain, "pull", message, pod, registry=_registry_of(image))
-    explanation, is_known = explain_pull(), find_meaning("pull", message) is not None
+    explanation = explain_pull()
+    is_known = find_meaning("pull", message) is not None
     cause = explanation.cause
     if not is_known:
         cause = f"the node reports an error ({cause})" if _names_cause(message) else "the registry did not send it"
@@ -136,14 +139,16 @@ def _explain_login(snapshot: ClusterSnapshot, pod: Pod, denial: Problem, message
     advice = denial.remedy  # it knows the names of its shared remedies
     if has_advice(advice, load_advice("unblock-node"), NO_REMEDY):
         return denial
-    if secrets := ", ".join(_find_missing_pull_secrets(snapshot, pod)):
+    secrets = ", ".join(_find_missing_pull_secrets(snapshot, pod))
+    if secrets:
         return replace(
             denial,
             cause=f"{denial.cause}, and the pod's pull Secret {secrets} does not exist",
             remedy=f"Set `registry` in the preset and deploy again to create the Secret, or create {secrets} yourself.",
             command=kubectl(pod.namespace, "get secrets --field-selector type=kubernetes.io/dockerconfigjson"),
         )
-    if pull_secrets := pod.spec.parts("imagePullSecrets"):
+    pull_secrets = pod.spec.parts("imagePullSecrets")
+    if pull_secrets:
         return replace(denial, remedy=_rejected_login_remedy(pull_secrets[0].text("name"), message))
     return denial
 
@@ -169,7 +174,8 @@ _PULL_SECRETS = LazyRegex(r"image pull secrets \((?P<names>[^)]+)\)")
 
 
 def _find_missing_pull_secrets(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str, ...]:
-    if match := _PULL_SECRETS.search_lines(event.message for event in events_about(snapshot, pod, "Pod")):
+    match = _PULL_SECRETS.search_lines(event.message for event in events_about(snapshot, pod, "Pod"))
+    if match:
         return tuple(match["names"].split(", "))
     names = [entry.text("name") for entry in pod.spec.parts("imagePullSecrets")]
     return tuple(secret for secret in names if is_missing(snapshot, "Secret", pod.namespace, secret))

@@ -30,14 +30,18 @@ def report_failed_jobs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
 
 
 def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
-    failed, pods = job.condition("Failed"), list_job_pods(snapshot, job.namespace, job.name)
-    reason, message = failed.reason or "Failed", quote(failed.message)
+    failed = job.condition("Failed")
+    pods = list_job_pods(snapshot, job.namespace, job.name)
+    reason = failed.reason or "Failed"
+    message = quote(failed.message)
     log = select_error_lines(_read_last_log(snapshot, job, pods))
     last_error = quote(find_main_error(log))
     cause = f"Job {job.name} failed: {_REASONS.get(reason, reason)}."
     remedy: str = find_remedy(last_error) or UNKNOWN
-    if memory_kill := _find_memory_kill(snapshot, pods):
-        cause, remedy = f"{cause} {memory_kill.cause}", memory_kill.remedy
+    memory_kill = _find_memory_kill(snapshot, pods)
+    if memory_kill:
+        cause = f"{cause} {memory_kill.cause}"
+        remedy = memory_kill.remedy
     elif reason == "DeadlineExceeded" and not log:
         remedy = "Check the namespace's events to see whether the Job's pod started. If it only needed more time, raise activeDeadlineSeconds."
     elif not log and not pods:
@@ -72,7 +76,8 @@ def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> It
         job = pod.owner
         if job.kind != "Job" or pod.phase != "Running" or not (proxy := _find_lingering_sidecar(snapshot, pod)):
             continue
-        hint, arguments = "see the service mesh's documentation", f"describe pod {pod.name}"
+        hint = "see the service mesh's documentation"
+        arguments = f"describe pod {pod.name}"
         if proxy == "istio-proxy":
             hint = "label istio-injection=disabled"
             arguments = f"exec {pod.name} -c istio-proxy -- pilot-agent request POST quitquitquit"

@@ -33,7 +33,8 @@ from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
 #: seconds for which a load balancer may have no address: without events, and with errors, which are retried
-_BALANCER, _REFUSED = 120.0, 10.0
+_BALANCER = 120.0
+_REFUSED = 10.0
 #: warnings about a Service that are not about its load balancer [kubernetes: endpointslice controller; service controller]
 _OTHERS = ("FailedToUpdateEndpoint", "FailedToCreateEndpoint", "ClusterIP", "PortNotAllocated", "IPAddress")
 #: normal events that do not show a success [kubernetes: service controller; MetalLB: speaker]
@@ -48,7 +49,8 @@ def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Ite
     for service in snapshot.of("Service"):
         if service.type != "LoadBalancer" or has_address(service):
             continue
-        waited, errors = age(snapshot, service.created_at), _list_balancer_errors(snapshot, service)
+        waited = age(snapshot, service.created_at)
+        errors = _list_balancer_errors(snapshot, service)
         effect = f"Service {service.name} still has no load balancer address after {waited:.0f} s"
         if errors and waited >= _REFUSED:
             yield report_message("balancer", snapshot, service, errors[-1], effect, evidence=errors[-3:])
@@ -166,7 +168,8 @@ def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
     if not any(node.spec.text("providerID").startswith("azure:") for node in snapshot.of("Node")):
         return
     for service in filter(has_balancer_address, snapshot.of("Service")):
-        if ports := _list_probed_ports(service):
+        ports = _list_probed_ports(service)
+        if ports:
             yield locate(snapshot, "Service", service).report(
                 "SVC-NOTRAFFIC",
                 f"Azure's health probe for Service {service.name} requests the path /, because port {', '.join(ports)} has an appProtocol. "

@@ -157,7 +157,8 @@ def _is_survived_warning(line: str, lines: list[str]) -> bool:
 
 _PERMISSION = LazyRegex(r"serviceaccount:\S+ cannot (?P<verb>\w+) resource \"(?P<resource>[\w./-]+)\"")
 #: Vault's client logs a failed request above the response, which has at most this number of lines [vault: api/response.go]
-_VAULT_REQUEST, _RESPONSE_LINES = LazyRegex(r"\bURL: ([A-Z]+ https?://(?!\S*@)[\w.:/-]+)"), 5
+_VAULT_REQUEST = LazyRegex(r"\bURL: ([A-Z]+ https?://(?!\S*@)[\w.:/-]+)")
+_RESPONSE_LINES = 5
 #: an address with its port, and not the place of a line of code
 _ADDRESS = LazyRegex(r"\b(?:[\w-]+\.)+(?!go:|java:|rs:)[\w-]+:\d{2,5}\b")
 
@@ -165,7 +166,8 @@ _ADDRESS = LazyRegex(r"\b(?:[\w-]+\.)+(?!go:|java:|rs:)[\w-]+:\d{2,5}\b")
 def _log_finding(
     snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, entry: Entry, match: re.Match[str]
 ) -> Finding:
-    line, target = match.string, _find_target(entry, match)
+    line = match.string
+    target = _find_target(entry, match)
     described = match.groupdict().get("file") or target
     problem = f"Container {container.name}: {entry.cause}" + (f" ({described})." if described else ".")
     quotation, details = _quote_log(read_log(snapshot, pod, container.name), match)
@@ -173,7 +175,8 @@ def _log_finding(
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.flag("lastState") else "")
     remedy, repair = advise_on_full_disk(snapshot, pod) if entry.code == "PVC-FULL" else Remedy(entry.remedy)
     evidence = [line]
-    if rejection := find_rejection(snapshot, pod, entry):
+    rejection = find_rejection(snapshot, pod, entry)
+    if rejection:
         quotation = quote(rejection.cause)
         details = f"The log of {rejection.places[0]} gives the reason: {quotation}"
         remedy = rejection.remedy or NO_REMEDY + f" Check the other entries in the log of {rejection.places[0]}."
@@ -197,7 +200,8 @@ def _quote_log(lines: tuple[str, ...], match: re.Match[str]) -> tuple[str, str]:
     # a script's last message follows the error of the command that has failed
     quotation = quote_details(match, lines[position + 1 :] or tuple(filter(is_error, lines[:position][-_NEARBY:])))
     sentences = []
-    if requests := _VAULT_REQUEST.findall("\n".join(lines[:position][-_RESPONSE_LINES:])):
+    requests = _VAULT_REQUEST.findall("\n".join(lines[:position][-_RESPONSE_LINES:]))
+    if requests:
         sentences.append(f"The request was {requests[-1]}.")
     if quotation:
         sentences.append(f"Its log shows: {quotation}")
@@ -207,7 +211,8 @@ def _quote_log(lines: tuple[str, ...], match: re.Match[str]) -> tuple[str, str]:
 def _find_target(entry: Entry, match: re.Match[str]) -> str | None:
     """The host, port or right that a line is about."""
     groups = match.groupdict()
-    if permission := _PERMISSION.search(match.string):
+    permission = _PERMISSION.search(match.string)
+    if permission:
         groups["other"] = f"{permission['verb']} {permission['resource']}"
     target = groups.get("host") or groups.get("address") or groups.get("port") or groups.get("other")
     if target is None and entry.code == "CERT-UNKNOWN" and (address := _ADDRESS.search(match.string)):

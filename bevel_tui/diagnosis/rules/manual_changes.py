@@ -79,7 +79,8 @@ def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> st
     if not change.release:
         return kubectl(change.namespace, f"describe {change.kind.lower()} {change.name}")
     commands = _list_helm_commands(snapshot, change) if _needs_helm(change) else [_build_patch_command(change)]
-    if pods := _find_readers(snapshot, change) or _find_stuck_pods(snapshot, change):
+    pods = _find_readers(snapshot, change) or _find_stuck_pods(snapshot, change)
+    if pods:
         commands.append(kubectl(change.namespace, f"delete pod {' '.join(pods)}"))
     return " && ".join(f"({command})" if " || " in command and len(commands) > 1 else command for command in commands)
 

@@ -87,15 +87,18 @@ def _configuration_finding(
 
 def _explain_configuration_error(snapshot: ClusterSnapshot, pod: Pod, message: str) -> tuple[Problem, list[str]]:
     """The problem, and the key of the object that is missing or incomplete, if there is one."""
-    if missing := _MISSING.search(message):
-        kind, name = _KINDS[missing["kind"].lower()], missing["name"]
+    missing = _MISSING.search(message)
+    if missing:
+        kind = _KINDS[missing["kind"].lower()]
+        name = missing["name"]
         remedy = _DEPLOY_CREATOR if snapshot.covers(pod.namespace) else _OTHER_PROGRAM
         command = kubectl(pod.namespace, f"get {kind.lower()}")
         remedy, command = _advise_on_credentials(snapshot, pod, kind, name) or (remedy, command)
         code = "VLT-TOKEN" if name == "roottoken" else "POD-CFG"
         problem = Problem(f"{kind} {name} does not exist", remedy, code=code, command=command)
     elif key := _KEY.search(message):
-        kind, name = key["kind"], key["ref"].rpartition("/")[2]
+        kind = key["kind"]
+        name = key["ref"].rpartition("/")[2]
         remedy = f"Check its keys: {kubectl(pod.namespace, f'describe {kind.lower()} {quoted(name)}')}"
         problem = Problem(f"{kind} {name} has no key {key['key']}", remedy, code="POD-CFG")
     else:
@@ -114,7 +117,9 @@ _RACE = LazyRegex(
     r"|no relationship found between node|volume attachment is being deleted|is not attached|has not yet been attached|context deadline exceeded"
 )
 #: seconds: time for temporary errors of a kubelet, short and long; time for the scheduler's first attempt
-RACE, PATIENCE, QUIET = 10.0, 180.0, 10.0
+RACE = 10.0
+PATIENCE = 180.0
+QUIET = 10.0
 
 #: events that only occur after all volumes are mounted
 _MOUNTED = {"Pulling", "Pulled", "Created", "Started"}
@@ -159,7 +164,8 @@ def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> Finding | None:
     if waited < RACE or pod.condition("PodReadyToStartContainers").is_true:
         return None
     for event in _list_volume_events(snapshot, pod):
-        message, volume = event.message, f"A volume for pod {pod.name}"
+        message = event.message
+        volume = f"A volume for pod {pod.name}"
         if event.reason == "FailedAttachVolume":
             return report_message("attach", snapshot, pod, message, f"{volume} cannot be attached to its node")
         is_temporary = waited < PATIENCE and _RACE.search(message)
@@ -214,7 +220,8 @@ def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -
             remedy = f"Find out which release creates it: {kubectl(pod.namespace, f'get {kind.lower()}')}"
             command = None
             if waits:
-                cause, remedy = f"{cause} yet", "No action is needed. A step in this run will create it."
+                cause = f"{cause} yet"
+                remedy = "No action is needed. A step in this run will create it."
             elif credentials := _advise_on_credentials(snapshot, pod, kind, name):
                 remedy, command = credentials
             yield locate(snapshot, "Pod", pod).report(

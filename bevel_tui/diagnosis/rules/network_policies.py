@@ -13,7 +13,8 @@ from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, Kub
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: the default p2p ports of Besu, GoQuorum and Substrate, and their names in Bevel's charts
-_PEER_PORTS, _PEER_PORT_NAMES = (30303, 30333), ("rlpx", "pc-p2p", "p2p")
+_PEER_PORTS = (30303, 30333)
+_PEER_PORT_NAMES = ("rlpx", "pc-p2p", "p2p")
 
 
 def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -21,7 +22,8 @@ def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
     isolated: dict[tuple[str | None, str], tuple[KubeObject, list[str]]] = {}
     has_closed_policy = not all(policy.spec.flag("ingress") for policy in snapshot.of("NetworkPolicy"))
     for pod in snapshot.of("Pod") if has_closed_policy else ():
-        if policy := _find_isolating_policy(snapshot, pod):
+        policy = _find_isolating_policy(snapshot, pod)
+        if policy:
             isolated.setdefault((policy.namespace, policy.name), (policy, []))[1].append(pod.name)
     for policy, pods in isolated.values():
         cause = f"NetworkPolicy {policy.name} isolates {abbreviate(pods, 4)}: it allows no connections to them."

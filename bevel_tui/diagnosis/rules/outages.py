@@ -24,7 +24,10 @@ from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
-HUNG, PARTITION, ROUNDS, OUTAGE = "POD-HUNG", "NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"
+HUNG = "POD-HUNG"
+PARTITION = "NET-PARTITION"
+ROUNDS = "LEDGER-ROUNDS"
+OUTAGE = "LEDGER-OUTAGE"
 #: the most lines of evidence
 _QUOTED = 8
 _TIMEOUTS = frozenset({"protocol-timeout", "tls-timeout"})
@@ -95,7 +98,8 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
 def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[Finding]:
     are_requests_explained = health.stopped or health.is_split or health.stuck_pools
     for broken in health.broken_links:
-        state, check = broken.state, broken.check
+        state = broken.state
+        check = broken.check
         if broken.link == "requests" and (are_requests_explained or health.list_alike(broken)[0] is not broken):
             continue
         if state.is_only_unready and state.node.organization in health.blocked:
@@ -105,7 +109,8 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
         elif broken.link in _LINKS:
             yield _report_link(snapshot, network, health, broken)
         elif check is not None and _is_cut_from_gateway(snapshot, state, check.code):
-            clause, evidence = f"Node {state.node} {UNREACHED_POD}.", [f"{check.target}: {check.summary}"]
+            clause = f"Node {state.node} {UNREACHED_POD}."
+            evidence = [f"{check.target}: {check.summary}"]
             yield _locate_pod(state).report(
                 "NET-ANSWER", clause, _DROPPED_PACKETS, evidence=evidence, facts=_NAMES_NODE
             )
@@ -119,7 +124,8 @@ def _report_at(
     state: NodeState, code: str, name: str, clause: str, remedy: str, command: str | None, evidence: Iterable[str]
 ) -> Finding:
     """A finding about a node, or about a whole network in the namespace of that node."""
-    ledger, cause = ClusterItem(state.cluster, "Ledger", state.node.namespace, name), clause[0].upper() + clause[1:]
+    ledger = ClusterItem(state.cluster, "Ledger", state.node.namespace, name)
+    cause = clause[0].upper() + clause[1:]
     return ledger.report(code, f"{cause}.", remedy, command=command, evidence=list(evidence)[:_QUOTED])
 
 
@@ -132,7 +138,8 @@ def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[Finding]:
     if evidence:
         facts = Facts(is_guess=not state.silent_programs, names_node=True)
         cause = f"{state.node} is running but not responding."
-        if helpers := [name for name in state.silent_programs if name != state.node.role]:
+        helpers = [name for name in state.silent_programs if name != state.node.role]
+        if helpers:
             cause = f"{join_names(helpers)} in the pod of {state.node} is running but not responding."
         command = _locate_pod(state).kubectl("delete")
         yield _locate_pod(state).report(HUNG, cause, _RESTART, command=command, evidence=evidence, facts=facts)
@@ -142,10 +149,12 @@ def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
     """The rule for all pods waits for a slow start. This node has worked and its clients fail, so its newest complaint counts at once."""
     complaints = _list_complaints(snapshot, state)[-3:]
     command = kubectl(state.node.namespace, f"logs {state.pod} --all-containers")
-    cause, remedy = f"Node {describe_failures([state])}, so it gets no requests.", ""
+    cause = f"Node {describe_failures([state])}, so it gets no requests."
+    remedy = ""
     if complaints:
         message = quote(extract_message(complaints[-1]))
-        cause, remedy = f"{cause} It reports: {message}", find_remedy(message)
+        cause = f"{cause} It reports: {message}"
+        remedy = find_remedy(message)
     return _locate_pod(state).report(
         "POD-PROBE", cause, remedy or _OVERLOAD, command=command, evidence=complaints, facts=_NAMES_NODE
     )
@@ -158,7 +167,8 @@ def is_unreached_pod(finding: Finding) -> bool:
 
 def _is_cut_from_gateway(snapshot: Snapshot, state: NodeState, check_code: str | None) -> bool:
     """With TLS passthrough, only the gateway's log says so. HAProxy Ingress names a backend NAMESPACE_SERVICE_PORT."""
-    node, cluster = state.node, snapshot.cluster(state.cluster)
+    node = state.node
+    cluster = snapshot.cluster(state.cluster)
     if cluster is None or not state.has_answered:
         return False
     if check_code != "tls-closed":
@@ -168,18 +178,23 @@ def _is_cut_from_gateway(snapshot: Snapshot, state: NodeState, check_code: str |
 
 
 def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
-    state, (code, remedy, words) = broken.state, _LINKS[broken.link]
+    state = broken.state
+    (code, remedy, words) = _LINKS[broken.link]
     clause = broken.reason if code == "LEDGER-REQUESTS" else f"Node {broken.reason}"
     if broken.is_refusal or broken.step in {"ordering", "commit"}:
         remedy, words = _STEP_REMEDIES.get(broken.step, (remedy, words))
     elif broken.link == "channel" and state.find_figures(broken.channels[0]):  # it still has its last figures
-        remedy, words = _REMOVED, ""
+        remedy = _REMOVED
+        words = ""
     elif broken.link == "blocks" and _is_connected_across_clusters(health, state):
         remedy = f"{CHECK_MTU} {_TEST}"
-    if others := [link.state for link in health.list_alike(broken)[1:]]:
+    others = [link.state for link in health.list_alike(broken)[1:]]
+    if others:
         clause += f", and at {name_nodes(others)}"
-    if error := _find_request_error(snapshot, broken):
-        clause, remedy = f"{clause}: {error.rstrip('.')}", f"{find_remedy(error)} {remedy}".lstrip()
+    error = _find_request_error(snapshot, broken)
+    if error:
+        clause = f"{clause}: {error.rstrip('.')}"
+        remedy = f"{find_remedy(error)} {remedy}".lstrip()
     command = bevel_tui_command(network.name, words) if words else None
     evidence = [broken.error, *_quote_figures([state])]
     finding = _report_at(state, code, state.node.release, clause, remedy, command, evidence)
@@ -196,7 +211,8 @@ def _is_connected_across_clusters(health: Health, state: NodeState) -> bool:
 
 def _find_request_error(snapshot: Snapshot, broken: BrokenLink) -> str:
     """The node's newest complaint about the requests of the broken step. The counters only have the name of the error."""
-    cluster, logger = snapshot.cluster(broken.state.cluster), _LOGGERS.get(broken.step)
+    cluster = snapshot.cluster(broken.state.cluster)
+    logger = _LOGGERS.get(broken.step)
     if cluster is None or logger is None:
         return ""
     for line in reversed(_list_complaints(snapshot, broken.state)):
@@ -206,7 +222,8 @@ def _find_request_error(snapshot: Snapshot, broken: BrokenLink) -> str:
 
 
 def _list_complaints(snapshot: Snapshot, state: NodeState) -> list[str]:
-    cluster, prefix = snapshot.cluster(state.cluster), f"{state.node.namespace}/{state.pod}/"
+    cluster = snapshot.cluster(state.cluster)
+    prefix = f"{state.node.namespace}/{state.pod}/"
     logs = cluster.logs.items() if cluster is not None else ()
     return [line for key, log in logs if key.startswith(prefix) for line in log if is_complaint(line)]
 
@@ -215,7 +232,8 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
     """The stage at which requests have failed chooses the cause. Only a connection that has failed points to a firewall."""
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     directions = health.cuts or {(clusters[source], clusters.get(target)) for source, target in health.unreached}
-    involved, sources = set(chain(*directions)), Counter(source for source, _ in directions)
+    involved = set(chain(*directions))
+    sources = Counter(source for source, _ in directions)
     nodes = [state for state in health.nodes if state.cluster in involved]
     failures = {find_stage(answer.detail): (state, answer) for state, answer in _list_lost_requests(nodes)}
     for stage, (state, answer) in failures.items():
@@ -228,7 +246,8 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sources[state.cluster])
     remedy = _advise_on_partition(nodes, failed_stages=failures.keys())
-    clause, command = _describe_partition(health), bevel_tui_command(network.name, "check")
+    clause = _describe_partition(health)
+    command = bevel_tui_command(network.name, "check")
     yield _report_at(place, PARTITION, network.name, clause, remedy, command, _quote_figures(nodes))
 
 
@@ -253,7 +272,8 @@ def _advise_on_partition(nodes: Sequence[NodeState], *, failed_stages: Container
         )
     if any(state.node.role == "validator" for state in nodes):
         remedy += " If they do, restart one node that has lost its peers, so that it dials them again."
-    if unseen := sorted({state.node.organization for state in nodes if state.state == "unseen"}):
+    unseen = sorted({state.node.organization for state in nodes if state.state == "unseen"})
+    if unseen:
         remedy += f" Ask whether the nodes of {', '.join(unseen)} are running."
     return f"{remedy} {_TEST}"
 
@@ -267,7 +287,8 @@ def _report_lost_packets(network: NetworkFacts, health: Health) -> Finding:
         )
         evidence = [f"{s.node} has {one.waiting} transactions in its pool" for s in health.nodes for one in s.figures]
     evidence += _quote_figures(health.nodes)
-    remedy, command = f"{CHECK_MTU} {_TEST}", bevel_tui_command(network.name, "check")
+    remedy = f"{CHECK_MTU} {_TEST}"
+    command = bevel_tui_command(network.name, "check")
     return _report_at(health.stuck_pools[0], PARTITION, network.name, clause, remedy, command, evidence)
 
 
@@ -281,7 +302,8 @@ def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
 
 def _advise_on_rounds(voters: Sequence[NodeState]) -> str:
     remedy = "Restart all validators at the same time, which resets their timeouts."
-    if foreign := sorted({state.node.organization for state in voters if not state.node.managed}):
+    foreign = sorted({state.node.organization for state in voters if not state.node.managed})
+    if foreign:
         remedy += f" Ask the operators of {join_names(foreign, most=3)} to restart theirs, too."
     return f"{remedy} A deployment does that:"
 

@@ -137,11 +137,13 @@ def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
 
 
 def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> Finding:
-    first, names = results[0], tuple(dict.fromkeys(result.target for result in results))
+    first = results[0]
+    names = tuple(dict.fromkeys(result.target for result in results))
     cause = _describe_failure(first, subject, len(names))
     more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
     remedy = first.remedy or NO_REMEDY + " Check the logs of the components involved."
-    if last_lines := _read_last_lines(snapshot, subject) if code in _STOPPED else ():
+    last_lines = _read_last_lines(snapshot, subject) if code in _STOPPED else ()
+    if last_lines:
         sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
         cause = f"{cause} {sentence}"
     elif code == "LEDGER-PEERS":
@@ -159,7 +161,8 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
 
 
 def _describe_failure(result: CheckResult, subject: ClusterItem, name_count: int) -> str:
-    label, summary = result.target, result.summary.rstrip(".")
+    label = result.target
+    summary = result.summary.rstrip(".")
     if name_count > 1 and subject.kind == "Domain":
         label = f"{name_count} names under {subject.name}"
     return f"{summary}." if summary.startswith(f"{label} ") else f"{label}: {summary}."
@@ -185,7 +188,8 @@ def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) ->
 
 def _list_expired_secrets(snapshot: Snapshot, result: CheckResult) -> Iterator[str]:
     """The objects with the expired certificate that a check was served."""
-    cluster, host = snapshot.cluster(result.cluster), split_target(result.target)[0]
+    cluster = snapshot.cluster(result.cluster)
+    host = split_target(result.target)[0]
     for one in cluster.certificates if cluster is not None and result.code == "tls-expired" else ():
         if one.not_after < snapshot.taken and any(fnmatch(host, name) for name in one.names):
             yield object_key(one.kind, one.namespace, one.name)
@@ -215,7 +219,8 @@ def _read_record_filters(snapshot: Snapshot, cluster_name: str) -> str:
     if cluster is None:
         return ""
     for actor in cluster.of(ACTOR):
-        if program := find_program(cluster, actor["spec"]["waiting"][0], "records"):
+        program = find_program(cluster, actor["spec"]["waiting"][0], "records")
+        if program:
             return " ".join(list_filters(cluster, program))
     return ""
 
@@ -223,15 +228,18 @@ def _read_record_filters(snapshot: Snapshot, cluster_name: str) -> str:
 def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted: bool) -> tuple[str, str]:
     """A sentence about the log of a node whose ledger has stopped, and the remedy that follows from it."""
     # Besu reports why it refuses a block at the level INFO, and the consequences after it
-    if failures := list(filter(is_failure, lines))[:_FAILURES]:
+    failures = list(filter(is_failure, lines))[:_FAILURES]
+    if failures:
         failure = "; ".join(failures)
         remedy = find_remedy(failures[0])
         if states_failed_connection(failure):
             remedy = (remedy or NO_REMEDY) + " " + check_remedy
         return f"The node reports: {failure}", remedy or UNKNOWN
-    if new_key := next(filter(_NEW_KEY.search, lines), None):
+    new_key = next(filter(_NEW_KEY.search, lines), None)
+    if new_key:
         return f"The node did not find its key at startup: {new_key}", KEEP_IDENTITY
-    if late_round := next(filter(_LATE_ROUND.search, lines), None):
+    late_round = next(filter(_LATE_ROUND.search, lines), None)
+    if late_round:
         return f"The node reports: {late_round}", f"{check_remedy} {_RESET_ROUNDS}"
     # a node that lacks votes keeps trying to reach a consensus
     is_other_wait = is_halted and not any(map(_CONSENSUS.search, lines))
@@ -262,7 +270,8 @@ def _report_blocking_policies(
     because not all network plugins enforce them."""
     if failure.code == "LEDGER-PEERS":
         for cluster, service in list_node_services(snapshot, locate_finding(failure)):
-            if finding := report_closed_peer_port(cluster, service):
+            finding = report_closed_peer_port(cluster, service)
+            if finding:
                 yield finding
     elif may_be_lost_behind_gateway(failure) and failure.name in policies_by_host:
         yield policies_by_host[failure.name]
@@ -279,7 +288,8 @@ def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Fi
         service = cluster.find("Service", endpoint.service_namespace, endpoint.service_name)
         if service is None or not endpoint.gateway:
             continue
-        if finding := report_blocked_gateway(cluster, endpoint.gateway.partition("/")[0], service):
+        finding = report_blocked_gateway(cluster, endpoint.gateway.partition("/")[0], service)
+        if finding:
             policies_by_host[endpoint.host] = finding
     failed_hosts = {split_target(result.target)[0] for result in snapshot.checks if result.status == "failed"}
     return policies_by_host if failed_hosts >= policies_by_host.keys() else {}
@@ -339,7 +349,8 @@ def choose_finding_code(result: CheckResult) -> str | None:
 
 def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> ClusterItem:
     """The object for a check's finding."""
-    place, (host, port) = partial(ClusterItem, result.cluster), split_target(result.target)
+    place = partial(ClusterItem, result.cluster)
+    (host, port) = split_target(result.target)
     endpoints = snapshot.list_endpoints(result.cluster)
     if code == "SVC-PORT" and (gateway := next((e.gateway for e in endpoints if e.gateway), "")):
         return place("Service", *gateway.split("/", 1))
@@ -396,7 +407,8 @@ def _report_missing_peers(nodes: list[LedgerFigures]) -> Iterator[Finding]:
     remedy = "Review the check results for the node's p2p address and its peers' addresses."
     for node in nodes:
         if node.peers == 0 and len(nodes) > 1:
-            command, evidence = bevel_tui_command(node.network, "check "), [f"peers 0, height {node.height}"]
+            command = bevel_tui_command(node.network, "check ")
+            evidence = [f"peers 0, height {node.height}"]
             yield _report_node("LEDGER-PEERS", node, "has no peers", remedy, evidence, command)
 
 
@@ -417,7 +429,8 @@ def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerFigures]) -> 
 
 def _report_halt(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[Finding]:
     nodes = [node for node in nodes if node.height is not None]
-    record, pause = PLATFORMS.get(network.platform), min((node.since for node in nodes), default=0.0)
+    record = PLATFORMS.get(network.platform)
+    pause = min((node.since for node in nodes), default=0.0)
     if record is not None and record.steady_blocks and pause >= _STILL:
         highest = max(nodes, key=lambda node: node.height or 0)
         cause = f"No block has been created for {pause:.0f} s: the latest block is {highest.height}."
@@ -429,7 +442,8 @@ def _report_halt(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[
 def _report_lags(chain: ChannelHealth) -> Iterator[Finding]:
     remedy = "If the node has just started, wait for it to catch up. Otherwise, check its peers."
     for node in chain.peers:
-        if lag := chain.find_lag(node):
+        lag = chain.find_lag(node)
+        if lag:
             evidence = [f"height {node.height}, {lag.front.node}: {lag.front.height}"]
             clause = f"is {lag.blocks} blocks behind {lag.front.node}"
             yield _report_node("LEDGER-BEHIND", node, clause, remedy, evidence)

@@ -50,7 +50,8 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 #: substrate: client/informant/src/display.rs
 _FINAL = LazyRegex(r"best: #(?P<best>\d+) .*finali[sz]ed #(?P<final>\d+)")
 #: minimum number of blocks that are not finalized yet, and of blocks created between the two lines, for a finding
-_AHEAD, _MADE = 20, 5
+_AHEAD = 20
+_MADE = 5
 
 #: times, addresses, hashes and large numbers. Status codes and small counts can decide whether a pattern matches
 _VARYING = LazyRegex(r"\d[\da-f.:-]{3,}")
@@ -77,7 +78,8 @@ def _select_judged_lines(lines: Sequence[str]) -> list[str]:
     shapes = [_VARYING.sub("", line) for line in lines]
     # a busy node repeats a few messages, so only the last line of each is searched
     last_numbers = sorted({shape: number for number, shape in enumerate(shapes)}.values())
-    known_shapes, last_ends = set(), {}
+    known_shapes = set()
+    last_ends = {}
     for number, entry in product(last_numbers, load_table("running_logs")):
         if entry.search(lines[number]):
             known_shapes.add(shapes[number])
@@ -215,13 +217,15 @@ def _find_unfinalized_line(lines: tuple[str, ...]) -> str:
     progress_lines = [(match, line) for line in lines if (match := _FINAL.search(line))]
     if len(progress_lines) < 2:
         return ""
-    (first, _), (last, line) = progress_lines[0], progress_lines[-1]
+    (first, _) = progress_lines[0]
+    (last, line) = progress_lines[-1]
     is_stalled = first["final"] == last["final"] and int(last["best"]) - int(first["best"]) >= _MADE
     return line if is_stalled and int(last["best"]) - int(last["final"]) >= _AHEAD else ""
 
 
 def _find_known_line(lines: tuple[str, ...]) -> _KnownLine | None:
-    if line := _find_unfinalized_line(lines):
+    line = _find_unfinalized_line(lines)
+    if line:
         return _KnownLine(load_table("finality")[0], line, lines)
     for log_pattern in load_table("running_logs") if lines else ():
         line_numbers = [number for number, line in enumerate(lines) if log_pattern.search(line)]
@@ -236,7 +240,8 @@ def _is_about(code: str, line: str) -> bool:
 
 
 def _log_finding(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introduction: str) -> Finding:
-    entry, match = known.entry, known.entry.search(known.line)
+    entry = known.entry
+    match = known.entry.search(known.line)
     groups = {key: value for key, value in match.groupdict().items() if value} if match else {}
     placeholders = {
         "ns": pod.namespace or "default",

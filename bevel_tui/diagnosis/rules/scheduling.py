@@ -93,7 +93,8 @@ def _report_refusal(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: f
     if scaling.kind == "none":
         scaling = _find_logged_refusal(snapshot, pod)
     is_final = waited >= WINDOW and compute_remaining_wait(scaling, waited, snapshot.now) <= 0
-    cause, remedy = problem.cause, problem.remedy
+    cause = problem.cause
+    remedy = problem.remedy
     needs_no_node = _BOUND.search(message) and _find_volume_conflict(snapshot, pod)
     severity: Severity = "warning"
     if scaling.kind == "adds":
@@ -118,13 +119,15 @@ def _explain_refusal(snapshot: ClusterSnapshot, pod: Pod, message: str) -> tuple
     reasons = _list_reasons(message)
     is_partial = len(reasons) > 1  # each reason applies only to some of the nodes
     problem = explain("schedule", ", ".join(reasons) or message, pod, quotes=not is_partial)
-    cause, remedy = problem.cause, problem.remedy
+    cause = problem.cause
+    remedy = problem.remedy
     blames: tuple[str, ...] = ()
     if problem.code == "POD-SCHED-TAINT":
         cause, remedy = _explain_taints(snapshot, problem, is_partial=is_partial)
         blames = _blame_impaired_nodes(snapshot)
     elif _BOUND.search(message):
-        if unusable_place := _find_volume_conflict(snapshot, pod) or _find_place_without_node(snapshot, pod):
+        unusable_place = _find_volume_conflict(snapshot, pod) or _find_place_without_node(snapshot, pod)
+        if unusable_place:
             cause, remedy = unusable_place
         elif "taint" in message:  # the volume's own node may be the one with the taint
             blames = _blame_impaired_nodes(snapshot)
@@ -171,7 +174,8 @@ def report_unseen_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
             continue
         cause = "no scheduler has assigned it to a node or reported a reason"
         remedy = "Check that the pod's scheduler is running, and read its log. The schedulerName field specifies the scheduler. The default is kube-scheduler."
-        if scheduler := find_special_scheduler(pod):
+        scheduler = find_special_scheduler(pod)
+        if scheduler:
             program = find_program(snapshot, identify_object("Pod", pod), "scheduler")
             cause = program.described_state if program else f"its scheduler {scheduler} is not responding"
             remedy = f"Start the scheduler {scheduler}, or remove schedulerName from the pod's template."
@@ -228,7 +232,8 @@ def _find_logged_refusal(snapshot: ClusterSnapshot, pod: Pod) -> AutoscalerAnswe
 def _add_autoscaler_refusal(problem: Problem, refusal: str, message: str) -> tuple[str, str]:
     """The cause and the remedy with the autoscaler's `refusal`. `message` is that of the scheduler."""
     cause = f"{problem.cause}, and the autoscaler is not adding a node for it"
-    if limit := _LIMIT.search(refusal):
+    limit = _LIMIT.search(refusal)
+    if limit:
         return (
             f"{cause}: {limit[0].strip()}",
             "Raise this autoscaler limit (Karpenter: spec.limits of the NodePool or Provisioner; cluster autoscaler: the "
@@ -293,7 +298,8 @@ def _blame_impaired_nodes(snapshot: ClusterSnapshot) -> tuple[str, ...]:
 def _explain_taints(snapshot: ClusterSnapshot, problem: Problem, *, is_partial: bool) -> tuple[str, str]:
     """The cause and the remedy with the taints, which the scheduler's message does not contain since Kubernetes 1.34. Taints for a
     node's state are consequences of this state, so the remedy is to repair the node."""
-    if impaired := _list_impaired_nodes(snapshot):
+    impaired = _list_impaired_nodes(snapshot)
+    if impaired:
         keys = ", ".join(f"{key} ({', '.join(nodes[:3])})" for key, nodes in sorted(impaired.items()))
         remedy = "Repair the nodes, or replace them. Do not tolerate these taints. If a taint remains on a repaired node, remove it."
         return f"nodes have taints because of their state: {keys}", remedy

@@ -38,7 +38,8 @@ from bevel_tui.records.objects import KubeObject, KubeService, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: seconds for which a Service may have no endpoint, and a route no backend
-_ENDPOINTS, _ROUTE = 180.0, 60.0
+_ENDPOINTS = 180.0
+_ROUTE = 60.0
 #: seconds for which no pod or workload needs to match a Service's selector
 _UNSELECTED = 60.0
 _GATEWAYS = {
@@ -134,7 +135,8 @@ def report_stopped_programs(snapshot: ClusterSnapshot, pending: Pending) -> Iter
         kind, namespace, name = split_key(program.workloads[0])
         workload = snapshot.find(kind, namespace, name)
         if workload and _time_since_change(snapshot, workload) >= _ENDPOINTS:
-            (code, serves), waiting = _STOPPED[actor.role], parse_key(snapshot.cluster, actor.waiting[0])
+            (code, serves) = _STOPPED[actor.role]
+            waiting = parse_key(snapshot.cluster, actor.waiting[0])
             yield waiting.report(
                 code,
                 f"{kind} {namespace}/{name}, which {serves} {waiting.kind} {waiting.name}, has no ready pod.",
@@ -167,7 +169,8 @@ _HAPROXY_CONTROLLER = "haproxy-ingress.github.io/controller"
 def report_unserved_classes(snapshot: Snapshot) -> Iterator[Finding]:
     """Report ING-CONTROLLER for the IngressClass of a network's gateway, if it names another controller."""
     for cluster, ingress_class in _list_haproxy_classes(snapshot):
-        name, controller = ingress_class.name, ingress_class.spec.text("controller")
+        name = ingress_class.name
+        controller = ingress_class.spec.text("controller")
         if controller and not controller.startswith(_HAPROXY_CONTROLLER):
             yield ClusterItem(cluster.cluster, "IngressClass", "", name).report(
                 "ING-CONTROLLER",
@@ -208,7 +211,8 @@ def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program: AwaitedProgram) -> Finding:
-    class_name, filters = route.spec.text("ingressClassName"), " ".join(list_filters(snapshot, program))
+    class_name = route.spec.text("ingressClassName")
+    filters = " ".join(list_filters(snapshot, program))
     cause = f"No controller is serving Ingress {route.name} of class {class_name}: {program.described_state}."
     remedy = f"Install the controller for class {class_name}, or use the class of a running controller."
     command = kubectl(None, f"get ingressclass {class_name} -o yaml")
@@ -255,7 +259,8 @@ def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     """Report GW-CONFLICT for TCPMappings."""
     first_routes: dict[tuple[str, str], KubeObject] = {}
     for route in snapshot.of("TCPMapping"):
-        port, host = route.spec.text("port"), route.spec.text("host")
+        port = route.spec.text("port")
+        host = route.spec.text("host")
         first = first_routes.setdefault((port, host), route)
         if route.spec.flag("port") and route.spec.text("service") != first.spec.text("service"):
             yield locate(snapshot, "TCPMapping", route if snapshot.covers(route.namespace) else first).report(
@@ -270,7 +275,8 @@ def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-REFUSED for routes of the Gateway API."""
     for kind, obj in list_objects(snapshot, GATEWAY_API_ROUTES):
-        route, item = next(read_routes(kind, [obj]), None), locate(snapshot, kind, obj)
+        route = next(read_routes(kind, [obj]), None)
+        item = locate(snapshot, kind, obj)
         if route and age(snapshot, obj.created_at) >= _ROUTE and (refusal := describe_refusal(obj)):
             cause = f"Gateway {route.gateway} has not accepted {kind} {obj.name}: {end_sentence(refusal)}"
             yield item.report("GW-REFUSED", cause, advise_listener(route), command=item.kubectl("describe"))

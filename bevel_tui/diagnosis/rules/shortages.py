@@ -21,7 +21,8 @@ from bevel_tui.records.objects import ContainerSpec, KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.text.quantities import number
 
-AT_LIMIT, BUSY_MACHINE = "POD-LIMIT", "NODE-CPU"
+AT_LIMIT = "POD-LIMIT"
+BUSY_MACHINE = "NODE-CPU"
 #: the share of a limit from which a container or a machine is short of a resource
 _EXHAUSTED = {"cpu": 0.9, "memory": 0.95}
 #: cores below which a container is idle or frozen, so that more CPU would not help it
@@ -56,13 +57,15 @@ def report_shortages(snapshot: Snapshot) -> Iterator[Finding]:
 def list_limit_shares(path_pod: PathPod, resource: str) -> Iterator[LimitShare]:
     """One entry for each container. A measured container without a limit has the share 0."""
     for container in path_pod.pod.pod_spec.containers:
-        used, limit = getattr(_find_usage(path_pod, container), resource), number(container.limits.get(resource))
+        used = getattr(_find_usage(path_pod, container), resource)
+        limit = number(container.limits.get(resource))
         yield LimitShare(container, resource, None if used is None else used / limit if limit else 0.0)
 
 
 def list_volumes(path_pod: PathPod) -> dict[str, VolumeSpace | None]:
     """The space of each claim of a pod, or None if it was not measured."""
-    volumes, pod = path_pod.cluster.measurements.volumes, path_pod.pod
+    volumes = path_pod.cluster.measurements.volumes
+    pod = path_pod.pod
     return {claim: volumes.get(f"{pod.namespace}/{claim}") for claim in list_claim_names(pod)}
 
 
@@ -73,7 +76,8 @@ def find_machine(path_pod: PathPod) -> MachineState:
 
 def is_machine_busy(path_pod: PathPod) -> bool:
     """Whether a pod's machine has no CPU left for it. A pod that uses none is not waiting for more."""
-    cores, used = _count_cores(path_pod.cluster, path_pod.pod.pod_spec.node_name), find_machine(path_pod).usage.cpu
+    cores = _count_cores(path_pod.cluster, path_pod.pod.pod_spec.node_name)
+    used = find_machine(path_pod).usage.cpu
     own = sum(_find_usage(path_pod, container).cpu or 0.0 for container in path_pod.pod.pod_spec.containers)
     return bool(cores and used and used / cores >= _EXHAUSTED["cpu"] and own >= _IDLE)
 
@@ -88,7 +92,9 @@ def _count_cores(cluster: ClusterSnapshot, machine: str) -> float | None:
 
 
 def _report_machine(pods: list[PathPod]) -> Iterator[Finding]:
-    cluster, name, machine = pods[0].cluster, pods[0].pod.pod_spec.node_name, find_machine(pods[0])
+    cluster = pods[0].cluster
+    name = pods[0].pod.pod_spec.node_name
+    machine = find_machine(pods[0])
     item = ClusterItem(cluster.cluster, "Node", "", name)
     users = abbreviate(list(dict.fromkeys(one.name for one in pods)), 4)
     if machine.is_dead:
@@ -128,7 +134,8 @@ def _report_limits(path_pod: PathPod) -> Iterator[Finding]:
     """Memory is first, because a process that runs out of it spends its CPU on garbage collection."""
     for resource, label in (("memory", "memory"), ("cpu", "CPU")):
         for usage in (one for one in list_limit_shares(path_pod, resource) if one.is_exhausted):
-            name, limit = usage.container.name, usage.container.limits[resource]
+            name = usage.container.name
+            limit = usage.container.limits[resource]
             yield path_pod.item.report(
                 AT_LIMIT,
                 f"Container {name} of {path_pod.name} is at its {label} limit ({limit}).",

@@ -26,7 +26,8 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 #: seconds after which the log of a container that should finish is read
 OVERDUE = 600.0
 #: minimum number of rounds of a loop, and maximum number of lines in one round
-_ROUNDS, _ROUND_LINES = 3, 15
+_ROUNDS = 3
+_ROUND_LINES = 15
 #: warnings about an attempt that has failed. Others may accompany normal work
 _RETRY = LazyRegex(r"(?i)\b(?:retry|attempt|back-?off|fail|unable)")
 #: errors of shells and curl, which have no level

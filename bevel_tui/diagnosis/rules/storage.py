@@ -45,7 +45,8 @@ def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Itera
         if not needs_missing_class(snapshot, claim):
             continue
         problem = "it has no StorageClass, and the cluster has no default class"
-        if class_name := claim.spec.text("storageClassName"):
+        class_name = claim.spec.text("storageClassName")
+        if class_name:
             problem = f"StorageClass {class_name} does not exist"
         waits = may_come(pending, "StorageClass", class_name, None)
         yield locate(snapshot, _CLAIM, claim).report(
@@ -71,7 +72,8 @@ def _list_messages(snapshot: ClusterSnapshot, claim: KubeObject, *reasons: str) 
 
 
 def _lacks_storage_class(snapshot: ClusterSnapshot, claim: KubeObject, event_messages: list[str]) -> bool:
-    classes, class_name = snapshot.of("StorageClass"), claim.spec.value("storageClassName")
+    classes = snapshot.of("StorageClass")
+    class_name = claim.spec.value("storageClassName")
     if "StorageClass" in snapshot.objects:
         if class_name is not None:
             return all(entry.name != class_name for entry in classes)
@@ -142,7 +144,8 @@ def _report_missing_volume(snapshot: ClusterSnapshot, claim: KubeObject) -> Iter
     is_reserved = any(_waits_for_volume(claim, volume) for volume in snapshot.of("PersistentVolume"))
     if storage_class is None or is_reserved or age(snapshot, claim.created_at) < _PROVISIONING:
         return
-    if problem := check_static_volumes(read_snapshot(snapshot), storage_class, 1):
+    problem = check_static_volumes(read_snapshot(snapshot), storage_class, 1)
+    if problem:
         cause = f"The claim {claim.name} cannot get a volume: {problem.cause}."
         command = kubectl(None, "get persistentvolumes")
         yield locate(snapshot, _CLAIM, claim).report(problem.code, cause, problem.remedy, command=command)
@@ -177,7 +180,8 @@ def report_reserved_volumes(snapshot: ClusterSnapshot, pending: Pending) -> Iter
 def _waits_for_volume(claim: KubeObject, volume: KubeObject) -> bool:
     if claim.phase != "Pending":
         return False
-    if requested := claim.spec.text("volumeName"):
+    requested = claim.spec.text("volumeName")
+    if requested:
         return requested == volume.name
     holder = volume.spec.part_as(ObjectReference, "claimRef")
     return (holder.namespace, holder.name) == (claim.namespace, claim.name)
@@ -227,7 +231,8 @@ def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:
         )
     spec = KubeObject(snapshot.find(_CLAIM, pod.namespace, used[0]) if len(used) == 1 else None).spec
     storage_class = snapshot.find("StorageClass", None, spec.text("storageClassName"))
-    size, command = number(spec.value("resources", "requests", "storage")), ""
+    size = number(spec.value("resources", "requests", "storage"))
+    command = ""
     if size and storage_class and storage_class.flag("allowVolumeExpansion"):
         patch = f'{{"spec":{{"resources":{{"requests":{{"storage":"{size * 2 / 2**20:.0f}Mi"}}}}}}}}'
         command = kubectl(pod.namespace, f"patch pvc {used[0]} -p '{patch}'")

@@ -44,7 +44,8 @@ def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Itera
     """Report STS-STUCK if a pod that is not ready blocks the next ones, and DEP-STUCK from the controller's
     condition."""
     for workload in snapshot.of("StatefulSet"):
-        if pod := _find_blocking_pod(snapshot, workload):
+        pod = _find_blocking_pod(snapshot, workload)
+        if pod:
             yield locate(snapshot, "StatefulSet", workload).report(
                 "STS-STUCK",
                 f"StatefulSet {workload.name} is waiting for its pod {pod.name}. "
@@ -131,7 +132,8 @@ def report_refused_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
     for kind, workload, events in list_failed_creations(snapshot):
         for event in events if _lacks_pods(snapshot, kind, workload) else ():
             message = " ".join(event.message.split())
-            refusal, patience = find_refusal(message), _TEMPORARY_PATIENCE if "try again" in message else _PATIENCE
+            refusal = find_refusal(message)
+            patience = _TEMPORARY_PATIENCE if "try again" in message else _PATIENCE
             if refusal or (not _ELSEWHERE.search(message) and age(snapshot, workload.created_at) >= patience):
                 yield _refusal_finding(snapshot, kind, workload, refusal or _OTHER, message)
                 break
@@ -160,13 +162,15 @@ def _refusal_finding(
     # a snapshot keeps the account in the workload's own spec
     account = obj.spec.text("serviceAccountName") or obj.pod_spec.service_account or "default"
     explanation = explain_refusal(refusal, message, item.namespace, account)
-    why, remedy = explanation.cause, explanation.remedy
+    why = explanation.cause
+    remedy = explanation.remedy
     if refusal is _OTHER:
         remedy = find_remedy(message) or remedy
     elif refusal.code == "WL-CREATE" and (hook := _HOOK.search(message)):
         titles = (f" ({config_kind} {config.name})" for config_kind, config in _find_webhook_configs(snapshot, hook[0]))
         call = explain_failed_call(message, hook["webhook"] + next(titles, ""))
-        why, remedy = call.cause, call.remedy
+        why = call.cause
+        remedy = call.remedy
     return item.report(
         refusal.code,
         f"{kind} {obj.name} cannot create its pods: {why}.",
@@ -247,7 +251,8 @@ def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> 
         call = explain_failed_call(event.message, match["webhook"])
         for kind, config in _find_webhook_configs(snapshot, event.message):
             if call.code == "WH-TRUST" or (call.code == "WH-TIMEOUT" and not _has_dead_webhook(snapshot, config)):
-                item, cause = locate(snapshot, kind, config), f"{kind} {config.name}: {call.cause}."
+                item = locate(snapshot, kind, config)
+                cause = f"{kind} {config.name}: {call.cause}."
                 yield item.report(
                     call.code, cause, call.remedy, command=item.kubectl("get", "-o yaml"), evidence=(event.message,)
                 )
@@ -267,7 +272,8 @@ def _has_dead_webhook(snapshot: ClusterSnapshot, config: KubeObject) -> bool:
 
 def _lacks_pods(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> bool:
     """Whether a controller has fewer pods than desired. Its status may still count a deleted pod."""
-    workload, status = Workload(obj), obj.status
+    workload = Workload(obj)
+    status = obj.status
     if kind == "Job":
         return not (status.number("active") or status.number("succeeded"))
     if kind == "DaemonSet":
@@ -280,6 +286,7 @@ def _lacks_pods(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> bool:
 def _describe_quotas(snapshot: ClusterSnapshot, namespace: str) -> Iterator[str]:
     for quota in snapshot.of("ResourceQuota"):
         if quota.namespace == namespace:
-            used, hard = quota.status.part("used"), quota.status.part("hard")
+            used = quota.status.part("used")
+            hard = quota.status.part("hard")
             full = ", ".join(f"{key} {used.get(key, '0')} of {limit}" for key, limit in sorted(hard.items()))
             yield f"quota {quota.name}: {full}"

@@ -62,7 +62,8 @@ def read_single_ports(ports_node: YamlValue) -> list[int]:
 
 def read_port_bounds(ports_node: YamlValue) -> tuple[int, int] | None:
     """The first and the last port below `portRange`. None unless both are stated."""
-    low, high = ports_node.get("portRange").number("from"), ports_node.get("portRange").number("to")
+    low = ports_node.get("portRange").number("from")
+    high = ports_node.get("portRange").number("to")
     return None if low is None or high is None else (low, high)
 
 
@@ -105,7 +106,8 @@ def read_registry(reading: YamlReading, own_images: str | None) -> dict[str, obj
             f"Bevel's playbooks pull their own images from {printable(url)}; the preset uses the default location "
             f"from Bevel's charts ({own_images}), and uses the credentials below only to pull images",
         )
-    username, password = docker.get("username"), docker.get("password")
+    username = docker.get("username")
+    password = docker.get("password")
     if bool(username) != bool(password):
         (username or password).note("doubt", "username and password must both be set; the credentials are not imported")
         return None
@@ -178,7 +180,8 @@ def read_vault(reading: YamlReading) -> dict[str, object] | None:
     token = None
     for organization in reading.organizations:
         node = organization.get("vault")
-        url, path = node.text("url"), node.text("secret_path", "secretsv2")
+        url = node.text("url")
+        path = node.text("secret_path", "secretsv2")
         if reading.options.without_vault or not url:
             node.whole()
             continue
@@ -240,7 +243,8 @@ def read_clusters(reading: YamlReading, part: ImportedPlatform) -> tuple[list[di
 
 
 def _read_context(reading: YamlReading, organization: YamlValue) -> str:
-    name, k8s = organization.text("name"), organization.get("k8s")
+    name = organization.text("name")
+    k8s = organization.get("k8s")
     stated_context = k8s.text("context")
     context = reading.options.contexts.get(name) or stated_context
     if not context:
@@ -253,7 +257,8 @@ def _read_context(reading: YamlReading, organization: YamlValue) -> str:
 
 def _read_kubeconfig(reading: YamlReading, k8s: YamlValue, context: str) -> str:
     """The organization's kubeconfig file. Empty if it has none that could exist on this machine."""
-    file, node = k8s.text("config_file"), k8s.get("config_file")
+    file = k8s.text("config_file")
+    node = k8s.get("config_file")
     if file == "cluster_config" or PLACEHOLDER.search(file):
         node.note("changed", "looks like a placeholder and is not imported: bevel-tui uses $KUBECONFIG")
         return ""
@@ -303,7 +308,8 @@ def _build_cluster(
 
 def _read_provider(reading: YamlReading, organization: YamlValue) -> str | None:
     """None stands for the preset's default, ``other``."""
-    provider, node = organization.text("cloud_provider"), organization.get("cloud_provider")
+    provider = organization.text("cloud_provider")
+    node = organization.get("cloud_provider")
     if provider not in ("", "other", *PROVIDERS):
         node.note("changed", "is not a provider that Bevel's charts support; the preset uses `other`")
     if provider == "minikube" and reading.gateway not in ("none", ""):

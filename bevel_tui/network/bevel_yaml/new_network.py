@@ -22,9 +22,11 @@ _VERSION_PLACES = ("network.version", "network")
 
 def use_current_defaults(imported: Imported) -> Imported:
     """Return the import with the defaults and the version of a new network, its mirror, and a note for each."""
-    stated, notes = imported.network, list(imported.notes)
+    stated = imported.network
+    notes = list(imported.notes)
     network = _choose_version(stated)
-    version, former = network.platform.read_version(), stated.platform.read_version()
+    version = network.platform.read_version()
+    former = stated.platform.read_version()
     if version != former:
         notes = [note for note in notes if (note.kind, note.path) not in {("changed", p) for p in _VERSION_PLACES}]
         text = f"the preset uses the maintained version {version}; to deploy {former}, set platform.version and defaults: 2024"
@@ -46,7 +48,8 @@ def _choose_version(stated: Network) -> Network:
     """Return the resolved network with the current version, unless the file's is newer or its settings need that."""
     settings = {name: getattr(stated.platform, name) for name in stated.platform.model_fields_set - {"version"}}
     unversioned = stated.model_copy(update={"platform": type(stated.platform).model_construct(**settings)})
-    current, kept = resolve_defaults(unversioned), resolve_defaults(stated)
+    current = resolve_defaults(unversioned)
+    kept = resolve_defaults(stated)
     if "version" in current.platform.model_fields_set and _read_version(current) >= _read_version(kept):
         candidates = [current, kept]
     else:

@@ -158,9 +158,11 @@ def _read_platform(network: YamlValue) -> str | None:
     supported = [name for name, record in PLATFORMS.items() if "bevel_yaml" in record.modules]
     if kind in supported:
         return kind
-    node, advice = network.get("type"), spelling_suggestions.suggest_word(kind, supported)
+    node = network.get("type")
+    advice = spelling_suggestions.suggest_word(kind, supported)
     node.note("refused", f"{spelling_suggestions.format_value(node.data)} is not a Bevel platform{advice}")
-    if (nearest := spelling_suggestions.find_nearest(kind, supported)) is not None:
+    nearest = spelling_suggestions.find_nearest(kind, supported)
+    if nearest is not None:
         network.data["type"] = nearest
     return nearest
 
@@ -196,7 +198,8 @@ def _build_document(reading: YamlReading, part: ImportedPlatform) -> tuple[dict[
     origins["registry",] = reading.network.get("docker").get("url")
     origins["pods",] = reading.network.get("env").get("labels")
     origins["vault",] = reading.organizations[0].get("vault")
-    ordered, organizations = _put_founder_first(reading.organizations, part), []
+    ordered = _put_founder_first(reading.organizations, part)
+    organizations = []
     clusters_by_name = {cluster["name"]: cluster for cluster in clusters}
     for i, node in enumerate(ordered):
         organizations.append(_build_organization(reading, part, node, clusters_by_name[homes[node.text("name")]]))
@@ -240,7 +243,8 @@ def _build_organization(
     entry = {"name": name, "cluster": cluster["name"]}
     if name in part.subjects:
         entry["subject"] = part.subjects[name]
-    if domain := shared.read_own_domain(reading, cluster, node):
+    domain = shared.read_own_domain(reading, cluster, node)
+    if domain:
         entry["domain"] = domain
     return {**entry, part.roles_field: part.roles.get(name, {})}
 
@@ -309,7 +313,8 @@ def _note_renamed_nodes(reading: YamlReading, network: Network, part: ImportedPl
         for release in releases(network, organization):
             place = (organization.name, release.role, counts.get(release.role, 0))
             counts[release.role] = place[2] + 1
-            node, port = part.names.get(place), part.ports.get(place)
+            node = part.names.get(place)
+            port = part.ports.get(place)
             if node is not None and node.data != release.name and release.role != "identity":
                 renamed.append((node, f"{printable(str(node.data))} -> {release.name}"))
             ours = ports.get((organization.cluster, namespace_of(network, organization), release.name))

@@ -109,7 +109,8 @@ def _write_env(writing: YamlWriting) -> dict[str, object]:
 
 
 def _write_docker(writing: YamlWriting) -> dict[str, object]:
-    network, registry = writing.network, writing.network.registry
+    network = writing.network
+    registry = writing.network.registry
     own_images = PLATFORMS[network.platform.type].bevel_yaml().images
     if registry is None:
         return {"url": own_images}
@@ -152,7 +153,8 @@ def _note_lost_fields(writing: YamlWriting, index: int) -> None:
 
 def _write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
     _note_lost_fields(writing, index)
-    network, organization = writing.network, writing.network.organizations[index]
+    network = writing.network
+    organization = writing.network.organizations[index]
     cluster = network.cluster(organization.cluster)
     entry: dict[str, object] = {"name": organization.name}
     suffix = _choose_suffix(writing, organization, cluster)

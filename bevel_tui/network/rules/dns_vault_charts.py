@@ -101,7 +101,8 @@ def check_resolvers(network: Network) -> Iterator[PresetProblem]:
 
 
 def _is_resolver_address(text: str) -> bool:
-    host, port = text, "53"
+    host = text
+    port = "53"
     if text.startswith("["):
         host, _, port_part = text[1:].partition("]")
         if port_part:

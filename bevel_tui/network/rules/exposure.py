@@ -44,7 +44,8 @@ def check_source_ranges(network: Network) -> Iterator[PresetProblem]:
 
 def check_rpc(network: Network) -> Iterator[PresetProblem]:
     """JSON-RPC can be narrowed on platforms that support it, and only for closed organizations."""
-    exposure, path = network.exposure, ("exposure", "rpc")
+    exposure = network.exposure
+    path = ("exposure", "rpc")
     if exposure.rpc_token is not None and exposure.rpc != "token":
         yield error(
             "rpc-token-unused", ("exposure", "rpc_token"), "nothing uses this token; set `rpc: token`, or remove it"

@@ -36,7 +36,8 @@ NO_ZONES = {
 
 def check_gateway_support(network: Network) -> Iterator[PresetProblem]:
     """The gateway must carry the platform's protocols, or be that of its charts."""
-    gateway, served = network.gateway.type, platform(network.platform.type)
+    gateway = network.gateway.type
+    served = platform(network.platform.type)
     possible = served.list_gateways()
     if gateway in ("none", *possible):
         return
@@ -109,7 +110,8 @@ def check_domain_zones(network: Network) -> Iterator[PresetProblem]:
 
 def check_existing_gateway(network: Network) -> Iterator[PresetProblem]:
     """The field `existing_gateway` names what the gateway's type has: a Gateway, or a Service and maybe a class."""
-    kind, own_clusters = network.gateway.type, {org.cluster for org in network.organizations if org.managed}
+    kind = network.gateway.type
+    own_clusters = {org.cluster for org in network.organizations if org.managed}
     for i, cluster in enumerate(network.clusters):
         path = ("clusters", i, "existing_gateway")
         if cluster.existing_gateway is not None:
@@ -200,7 +202,8 @@ def check_p2p_ports(network: Network) -> Iterator[PresetProblem]:
 
 def _check_p2p_supply(network: Network, path: YamlPath, ports: range) -> Iterator[PresetProblem]:
     facts = GATEWAYS[network.gateway.type]
-    if taken := sorted(facts.taken_ports.intersection(ports)):
+    taken = sorted(facts.taken_ports.intersection(ports))
+    if taken:
         yield error("p2p-taken", path, f"{facts.title} uses {', '.join(map(str, taken))} itself; choose another range")
     for cluster, count in names_and_ports.p2p_needed(network).items():
         if count > len(ports):

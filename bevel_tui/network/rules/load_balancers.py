@@ -69,7 +69,8 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
                 "bevel-tui does not install a gateway in this cluster, so the annotations have no effect",
             )
             continue
-        if text := describe_ended_tls(cluster.gateway_annotations):
+        text = describe_ended_tls(cluster.gateway_annotations)
+        if text:
             yield warning("balancer-ends-tls", path, text)
         if lacks_aws_internal(cluster.gateway_annotations):
             yield warning(
@@ -78,7 +79,8 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
                 f"if bevel-tui 0.3 or earlier installed the gateway of {cluster.name}, its load balancer may be public, because "
                 f'the built-in controller of EKS only reads {AWS_INTERNAL}: "true"; see docs/clusters.md',
             )
-        if keys := _find_proxy_headers(cluster.gateway_annotations):
+        keys = _find_proxy_headers(cluster.gateway_annotations)
+        if keys:
             yield warning(
                 "balancer-proxy-protocol",
                 path,

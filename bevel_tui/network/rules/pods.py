@@ -143,7 +143,8 @@ def check_amounts(network: Network) -> Iterator[PresetProblem]:
         for field in RESOURCE_FIELDS.values():
             resources: Resources = getattr(settings, field)
             for name, most in _MOST_REQUESTS.items():
-                limit, request = getattr(resources.limits, name), getattr(resources.requests, name)
+                limit = getattr(resources.limits, name)
+                request = getattr(resources.requests, name)
                 if limit and quantity(limit) < quantity(least := _find_least_limit(network, path, field, name)):
                     message = f"containers with a {name} limit of {limit} will hardly start; they need at least {least}"
                     yield warning("amount-unlikely", (*path, field, "limits", name), message)

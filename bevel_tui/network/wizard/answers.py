@@ -193,7 +193,8 @@ class Draft:
             return self._platform
         node: Any = self._tree
         if path[0] == "platform":
-            node, path = self._settings.get(self.platform, {}), path[1:]
+            node = self._settings.get(self.platform, {})
+            path = path[1:]
         for part in path:
             try:
                 node = node[part]
@@ -214,7 +215,8 @@ class Draft:
         old = str(self.get(path)) if renames else ""
         node: Any = self._tree
         if path[0] == "platform":
-            node, path = self._settings.setdefault(self.platform, {}), path[1:]
+            node = self._settings.setdefault(self.platform, {})
+            path = path[1:]
         for part, after in pairwise(path):
             node = _get_or_create(node, part, [] if isinstance(after, int) else {})
         if value is None:
@@ -264,7 +266,8 @@ class Draft:
             self._parked[entry["context"]] = entry
         self._tree["clusters"] = [self._parked.get(context, {"context": context}) for context in contexts]
         for (name, position), answer in of_clusters.items():  # a switch follows its cluster to the new position
-            if (context := former_contexts[int(position)]) in contexts:
+            context = former_contexts[int(position)]
+            if context in contexts:
                 self._switches[name, str(contexts.index(context))] = answer
 
     @property
@@ -402,7 +405,8 @@ class Draft:
             internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true", AWS_TARGETS: OWN_SOURCE}
             entry["gateway_annotations"] = {**entry.get("gateway_annotations", {}), **internal}
         entry.pop("existing_gateway", None)
-        if keys := self.list_existing_keys(index):
+        keys = self.list_existing_keys(index)
+        if keys:
             answers = {key: self.get(("clusters", index, "existing_gateway", key)) for key in keys}
             answers["address"] = self.find_answer(("clusters", index, "existing_gateway", "address"))
             entry["existing_gateway"] = _without_empty(answers)
@@ -459,7 +463,8 @@ class Draft:
     def _charts(self, entry: dict[str, Any]) -> dict[str, object]:
         chart_sources: dict[str, object] = {}
         for switch, key in _CHART_SOURCES.items():
-            if (chosen := self.get((SWITCH, switch))) != "default":
+            chosen = self.get((SWITCH, switch))
+            if chosen != "default":
                 chart_sources[key] = {k: v for k, v in entry.get(key, {}).items() if k in (chosen, "digests")}
         return chart_sources
 
@@ -494,7 +499,8 @@ def _read_switches(network: Network) -> dict[tuple[str, ...], str]:
         off, on = SWITCHES[name]
         switches[name,] = on if getattr(network, section) else off
     for name, key in _CHART_SOURCES.items():
-        if (source := getattr(network.charts, key)) is not None:
+        source = getattr(network.charts, key)
+        if source is not None:
             switches[name,] = next(kind for kind in SWITCHES[name][1:] if getattr(source, kind) is not None)
     for i, cluster in enumerate(network.clusters):
         if cluster.existing_gateway is not None:

@@ -108,7 +108,8 @@ class StartEntry(NamedTuple):
     help: str
 
 
-_NEW, _RUNNING = "New network", "Running network"
+_NEW = "New network"
+_RUNNING = "Running network"
 
 START_ENTRIES: dict[str, StartEntry] = {
     "new": StartEntry(_NEW, "In your clusters", "From the contexts of your kubeconfig"),

@@ -160,7 +160,8 @@ def field(path: YamlPath, platform: str = "", *, advanced: bool = False) -> Fiel
         nodes = [node for node in nodes if own and node.get("description") == own.get("description")][:1]
     if not nodes:
         raise KeyError(path)
-    node, (kind, choices) = nodes[0], _field_kind(nodes)
+    node = nodes[0]
+    (kind, choices) = _field_kind(nodes)
     return Field(
         path,
         _choose_label(path, platform),
@@ -180,7 +181,8 @@ def _schema_nodes(path: YamlPath) -> list[JsonView]:
 
 
 def _choose_label(path: YamlPath, platform: str) -> str:
-    name, platform_labels = str(path[-1]), PLATFORMS[platform].labels if platform in PLATFORMS else {}
+    name = str(path[-1])
+    platform_labels = PLATFORMS[platform].labels if platform in PLATFORMS else {}
     return _LABELS_AT.get(path) or platform_labels.get(name) or _LABELS.get(name) or name.replace("_", " ").capitalize()
 
 

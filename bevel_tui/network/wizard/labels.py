@@ -40,8 +40,10 @@ def find_question(path: YamlPath) -> str:
 
 def find_label(path: YamlPath, value: str) -> Label:
     """The label of a value of the field at `path`."""
-    texts, name = _read_texts(), name_field(path)
+    texts = _read_texts()
+    name = name_field(path)
     for field_name in (name, texts.text("inherits", name)):
-        if entry := texts.mapping("labels", field_name, value):
+        entry = texts.mapping("labels", field_name, value)
+        if entry:
             return Label(**entry)
     return Label(value)

@@ -79,7 +79,8 @@ def organization_count(clusters: int) -> int:
 def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
     """A short cluster name, made from the last part of an EKS ARN or of a GKE, kind or sandbox context."""
     text = context.rpartition("/")[2].lower()
-    if simulated := re.fullmatch(r"sandbox-(\d+)", text):
+    simulated = re.fullmatch(r"sandbox-(\d+)", text)
+    if simulated:
         text = _SIMULATED_CLUSTERS.get(int(simulated[1]), f"cluster-{simulated[1]}")
     if text.startswith("gke_"):
         text = text.rpartition("_")[2]
@@ -91,7 +92,9 @@ def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
 def _propose_domain(draft: Answers, index: int) -> str | None:
     """A domain like those of the other clusters; None if there are none. On simulated and local clusters, each network has
     its own domains, because nodes of two networks may have the same names."""
-    name, row, number = draft.get(("clusters", index, "name")), draft.facts(index), _network_number(draft)
+    name = draft.get(("clusters", index, "name"))
+    row = draft.facts(index)
+    number = _network_number(draft)
     if row and (row.simulated or row.is_planned):
         return f"{name}{number if number > 1 else ''}.example.test"
     for other, cluster in enumerate(draft.clusters):
@@ -113,7 +116,8 @@ def propose_gateway(draft: Answers) -> str:
 def _propose_p2p_ports(draft: Answers) -> str | None:
     """Node ports for nodes that are reached by address without a gateway, and ports of their own for each further
     network. None keeps the model's default."""
-    has_gateway, number = draft.gateway != "none", _network_number(draft)
+    has_gateway = draft.gateway != "none"
+    number = _network_number(draft)
     by_node_port = registry.platform(draft.platform).nodes_by_address and not has_gateway
     if not by_node_port and (number == 1 or not has_gateway):
         return None
@@ -164,7 +168,8 @@ def _propose_for_network(draft: Answers, path: YamlPath) -> object:
 def _propose_for_platform(draft: Answers, keys: list[str | int]) -> object:
     if keys == ["type"]:
         return draft.platform
-    if (proposed := _propose_setting(draft, keys)) is not None:
+    proposed = _propose_setting(draft, keys)
+    if proposed is not None:
         return proposed
     if len(keys) == 1 and draft.find_answer(("defaults",)) != BEVEL_DEFAULTS:
         return new_settings(draft).get(str(keys[0]))
@@ -218,7 +223,8 @@ def _sketch_network(draft: Answers) -> Network:
 def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
     if index >= len(draft.clusters):
         return None
-    entry, row = draft.clusters[index], draft.facts(index)
+    entry = draft.clusters[index]
+    row = draft.facts(index)
     if key == "name":
         earlier_names = [draft.get(("clusters", i, "name")) for i in range(index)]
         return cluster_name(str(entry.get("context", "")), earlier_names)

@@ -47,7 +47,8 @@ class Section:
 
 
 def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
-    path, answers = (SWITCH, name), SWITCHES[name]
+    path = (SWITCH, name)
+    answers = SWITCHES[name]
     return Field(path, label, "choice", find_question(path) or label, answers, answers[0], advanced=advanced)
 
 
@@ -92,7 +93,8 @@ def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
     """The gateway, and its settings for each cluster."""
     groups = [FieldGroup("", tuple(_ask_for_gateway(draft)))]
     for i, name in enumerate(draft.list_names("clusters")):
-        if cluster_fields := tuple(_ask_for_entrance(draft, i)):
+        cluster_fields = tuple(_ask_for_entrance(draft, i))
+        if cluster_fields:
             groups.append(FieldGroup(f"Cluster {name}", cluster_fields, f"context {draft.contexts[i]}", i))
     return tuple(groups)
 
@@ -123,7 +125,8 @@ def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
     """How connections enter one cluster."""
     if draft.gateway not in ("none", "gateway-api"):
         yield replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
-    if keys := draft.list_existing_keys(index):
+    keys = draft.list_existing_keys(index)
+    if keys:
         for key in keys:
             yield field(("clusters", index, "existing_gateway", key), advanced=key == "ingress_class")
     elif draft.gateway != "none":

@@ -87,7 +87,8 @@ def describe_default(running: Draft, setting: Setting) -> str:
 
 def find_lock(running: Draft, field: Field) -> str:
     """Why a field of the running network cannot change without the loss of its ledger. Empty if it may."""
-    path, network = field.path, running.judge().network
+    path = field.path
+    network = running.judge().network
     if path[-1] == "name" and (len(path) == 1 or (len(path) == 3 and path[0] != "platform")):
         return "the clusters know it by this name"
     if path == ("platform", "type"):  # the other answers may fit no other ledger
@@ -101,11 +102,13 @@ def find_lock(running: Draft, field: Field) -> str:
 
 def _try_other_values(running: Draft, field: Field, network: Network) -> str:
     """The first reason against another value, if the rules refuse all valid ones."""
-    past, reason = PermanentFacts(applied=network, founding=network), ""
+    past = PermanentFacts(applied=network, founding=network)
+    reason = ""
     for value in _list_other_values(running, field):
         trial = copy.deepcopy(running)
         trial.set(field.path, value)
-        if (wanted := trial.judge().network) is not None:
+        wanted = trial.judge().network
+        if wanted is not None:
             fixed = [effect.reason for effect in list_effects(past, wanted) if effect.kind in ("found", "never")]
             if not fixed:
                 return ""

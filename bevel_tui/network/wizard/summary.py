@@ -52,7 +52,8 @@ def _list_options(draft: Draft) -> list[str]:
     elif draft.gateway != "none" and not draft.by_address:
         mode = str(draft.get(("dns", "mode")) or "manual")
         options.append(_DNS.get(mode, f"DNS by {mode}"))
-    if size := draft.get(("pods", "size")):
+    size = draft.get(("pods", "size"))
+    if size:
         options.append(f"{size} size")
     options.append("keys also in Vault" if draft.get((SWITCH, "keys")) == "vault" else "keys in Secrets")
     if draft.get((SWITCH, "images")) == "private":

@@ -69,7 +69,8 @@ def _is_valid(pods: Mapping[str, object]) -> bool:
 def _list_volumes(network: Network, release: InstalledRelease, step: ReleaseStep, role: str) -> Iterator[Setting]:
     for volume in platform(network.platform.type).volumes.get(step.chart, ()):
         field = "database_volume" if volume.kind == "database" else "volume"
-        size, default = release.text(volume.path), text(step.values, volume.path)
+        size = release.text(volume.path)
+        default = text(step.values, volume.path)
         yield f"roles.{volume.role or role}.{field}", size if default and size != default else None
 
 
@@ -80,16 +81,19 @@ def _list_workload_settings(release: InstalledRelease, step: ReleaseStep, role: 
     has_own_resources = dict(_find_resources(release.values)) != dict(_find_resources(release.defaults))
     planned_pods = {(obj.kind, obj.name): obj.pod_spec for obj in map(Workload, manifests(step))}
     for workload in _read_workloads(release):
-        if planned_pod := planned_pods.get((workload.kind, workload.name)):
+        planned_pod = planned_pods.get((workload.kind, workload.name))
+        if planned_pod:
             yield from _compare_pods(workload, planned_pod, role, has_own_resources=has_own_resources)
 
 
 def _compare_pods(
     workload: Workload, planned_pod: PodSpec, role: str | None, *, has_own_resources: bool
 ) -> Iterator[Setting]:
-    pod, is_node = workload.pod_spec, role is not None and workload.kind != "Job"
+    pod = workload.pod_spec
+    is_node = role is not None and workload.kind != "Job"
     own_role = "transaction-manager" if workload.name.startswith(MANAGER_PREFIX) else role
-    if secrets := [secret["name"] for secret in pod.parts("imagePullSecrets") if secret.flag("name")]:
+    secrets = [secret["name"] for secret in pod.parts("imagePullSecrets") if secret.flag("name")]
+    if secrets:
         yield "pull_secret", secrets[0]
     planned_images = {container.name: container.image for container in planned_pod.all_containers}
     for container in pod.all_containers:
@@ -140,6 +144,7 @@ def _find_resources(values: Mapping[str, object], path: str = "") -> Iterator[tu
 def _read_amounts(container: ContainerSpec) -> dict[str, dict[str, str]]:
     bounds = {}
     for bound, stated in (("requests", container.requests), ("limits", container.limits)):
-        if amounts := {name: str(amount) for name, amount in stated.items() if name in ("cpu", "memory") and amount}:
+        amounts = {name: str(amount) for name, amount in stated.items() if name in ("cpu", "memory") and amount}
+        if amounts:
             bounds[bound] = amounts
     return bounds

@@ -132,7 +132,9 @@ class _ClusterReader:
     """Collects the releases of one cluster, in `namespaces` or else in all. Raises ApiError and ValueError."""
 
     def __init__(self, context: str, client: ClusterClient, namespaces: Sequence[str]) -> None:
-        self._context, self._client, self._namespaces = context, client, namespaces
+        self._context = context
+        self._client = client
+        self._namespaces = namespaces
         #: the platform of each of Bevel's charts
         self._platforms = {chart: name for name, record in PLATFORMS.items() for chart in record.planner().behaviours}
         self._releases: list[RevisionValues] = []
@@ -165,7 +167,8 @@ class _ClusterReader:
     async def _add_helm_release(self, record: KubeObject, release: RevisionValues) -> None:
         if not self._is_wanted(release):
             return
-        status, key = record.labels["status"], f"{self._context}/{release.namespace}/{release.name}"
+        status = record.labels["status"]
+        key = f"{self._context}/{release.namespace}/{release.name}"
         if status != "deployed" and release.chart in self._platforms:
             problem = f"has the status {status} in Helm"
             if not await _is_in_cluster(self._client, record):
@@ -180,7 +183,8 @@ class _ClusterReader:
             return
         adoption = platform(self._platforms[release.chart]).adoption()
         self._releases.append(await _with_tags(self._client, release, adoption))
-        if files := values_files(application):
+        files = values_files(application)
+        if files:
             self._values_files[f"{self._context}/{release.namespace}/{release.name}"] = files
 
     async def _group_by_namespace(self) -> dict[str, list[AdoptedNamespace]]:

@@ -106,7 +106,9 @@ def describe(clusters: Sequence[ClusterContents], name: str | None = None) -> Ad
 
 
 def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
-    kind, places, clusters = running.kind, running.places, running.clusters
+    kind = running.kind
+    places = running.places
+    clusters = running.clusters
     record = platform(kind)
     adoption = record.adoption()
     if adoption is None:
@@ -132,7 +134,8 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
     except ValidationError as error:
         raise _unsupported_error(f"{format_path(tuple(e['loc']))}: {e['msg']}" for e in error.errors()) from None
     network = _validate_document(document)
-    if pods := describe_pods(network, description.members):
+    pods = describe_pods(network, description.members)
+    if pods:
         network = _validate_document({**document, "pods": pods})
     unknown = [(path, sentence) for path, sentence in unknown if not _is_needless(path, network)]
     unknown += _report_releases(clusters, places)
@@ -260,7 +263,8 @@ def _build_document(
     kind: str, clusters: Sequence[ClusterContents], description: Description, name: str | None
 ) -> tuple[dict[str, object], list[tuple[str, str]]]:
     releases = [release for member in description.members for release in member.place.releases]
-    gateway, names = _find_gateway_type(releases), _name_clusters(clusters)
+    gateway = _find_gateway_type(releases)
+    names = _name_clusters(clusters)
     entries, unknown = _build_clusters(clusters, description, names, gateway)
     vault, vault_questions = _describe_vault(releases)
     ports = [port for member in description.members for port in member.ports.values()]
@@ -312,7 +316,8 @@ def _build_organization(
     kind: str, member: AdoptedMember, home: Mapping[str, object], gateway: str
 ) -> dict[str, object]:
     """`home` is the entry of its cluster, which has the domain of most hosts there."""
-    record, domain = platform(kind), _find_suffix(member.place.releases, gateway)
+    record = platform(kind)
+    domain = _find_suffix(member.place.releases, gateway)
     conventional = member.place.namespace == f"{member.name}-{record.namespace_suffix}"
     return {
         "name": member.name,
@@ -333,11 +338,13 @@ def _build_cluster(
     entry: dict[str, object] = {"name": name, "context": cluster.context}
     if cluster.source is not None:
         entry.update(context=cluster.source.context, kubeconfig=cluster.source.kubeconfig)
-    if provider := _find_provider(releases):
+    provider = _find_provider(releases)
+    if provider:
         entry["provider"] = provider
     if gateway == "none":
         return entry, []
-    if suffix := _find_suffix(releases, gateway):
+    suffix = _find_suffix(releases, gateway)
+    if suffix:
         entry["domain"] = suffix
     for candidate in cluster.gateways or ():
         if candidate.kind == gateway:

@@ -123,7 +123,8 @@ async def _import_snapshots(
     run: _VolumeRestore, volumes: Sequence[SavedVolume]
 ) -> tuple[list[SavedVolume], list[BevelError]]:
     """Return the volumes whose content is available, and the errors of the others."""
-    available, lost = [volume for volume in volumes if not volume.snapshot], []
+    available = [volume for volume in volumes if not volume.snapshot]
+    lost = []
     for volume in volumes:
         if volume.snapshot:
             run.tell(f"{volume.name}: waiting for its snapshot")
@@ -142,7 +143,8 @@ def _build_claim(volume: SavedVolume) -> Object:
 
 async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> None:
     """Fill the volumes of one release. The pod that mounts them also lets the driver create those from snapshots."""
-    namespace, claims = volumes[0].namespace, [volume.name for volume in volumes]
+    namespace = volumes[0].namespace
+    claims = [volume.name for volume in volumes]
     completion = {"metadata": {"labels": {UNFINISHED: None}, "annotations": {RESTORED: run.backup.taken}}}
     async with run_volume_pod(run.access, run.network, namespace, claims, {}) as pod:
         for volume in volumes:

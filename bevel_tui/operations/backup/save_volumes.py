@@ -71,7 +71,8 @@ class _SaveSettings:
     stop_signal: StopSignal
 
     def find_pods(self, node: VolumeNode) -> NodePods:
-        access, role = self.clusters[node.cluster], find_roles(self.network).get(node.id, "")
+        access = self.clusters[node.cluster]
+        role = find_roles(self.network).get(node.id, "")
         return NodePods(access, node.namespace, node.release, node.replicas, node.chart, self.network, role)
 
 
@@ -105,7 +106,8 @@ class _SavedVolumes:
 
     async def wait_for_snapshots(self, access: ConnectedCluster, tell: ReportProgress) -> None:
         """Wait until the snapshots among the volumes are stored, and give the volumes their handles."""
-        if names := self.snapshot_names:
+        names = self.snapshot_names
+        if names:
             tell(f"waiting for the provider to store the snapshots ({len(names)})")
         stored = iter(await volume_snapshots.wait_until_stored(access, self.namespace, names))  # in the same order
         self.volumes = [
@@ -144,7 +146,8 @@ async def save(
     async with open_reachable_clusters(network, kubeconfig) as (clusters, unreachable):
         results = {}
         for backup in backups:
-            org, error = find_organization(network, backup.organization), unreachable.get(backup.cluster)
+            org = find_organization(network, backup.organization)
+            error = unreachable.get(backup.cluster)
             results[org.name] = _SavedVolumes(backup, org.cluster, namespace_of(network, org), error=error)
         is_finished = False
         try:
@@ -168,7 +171,8 @@ async def save(
 def _require_complete(proposal: VolumeProposal) -> None:
     """Raise the first organization's error, so that no node stops for volumes that would be discarded."""
     for volumes in proposal.organizations.values():
-        if error := volumes.failure or volumes.incomplete:
+        error = volumes.failure or volumes.incomplete
+        if error:
             raise error
 
 
@@ -183,7 +187,8 @@ async def _finish_organizations(
         if result.error is None:
             with result.record_error():
                 await result.wait_for_snapshots(clusters[result.cluster], tell)
-        if error := result.error or result.incomplete:
+        error = result.error or result.incomplete
+        if error:
             if on_failure is None:
                 raise error
             on_failure(name, error)
@@ -319,7 +324,8 @@ async def _save_node(
 
 
 async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
-    node, access = copy.node, settings.clusters[copy.node.cluster]
+    node = copy.node
+    access = settings.clusters[copy.node.cluster]
     async with run_volume_pod(access, settings.network, node.namespace, list(copy.volumes), node.pod_spec) as pod:
         for claim, volume in copy.volumes.items():
             name = f"{file_stem(result.backup)}.{claim}.tar.gz.age"
@@ -330,7 +336,8 @@ async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedV
 
 
 async def _take_snapshots(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
-    access, labels = settings.clusters[copy.node.cluster], network_labels(settings.network.name)
+    access = settings.clusters[copy.node.cluster]
+    labels = network_labels(settings.network.name)
     time_digits = "".join(letter for letter in result.backup.taken if letter.isdigit())
     names = await volume_snapshots.take_snapshots(
         access, copy.node.namespace, copy.snapshot_classes, time_digits, labels

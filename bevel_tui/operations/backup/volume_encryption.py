@@ -138,7 +138,8 @@ class _InputFile:
         return piece
 
     async def _read_piece(self) -> bytes:
-        pieces, size = [], 0
+        pieces = []
+        size = 0
         while size < _PIECE and (piece := await self._read()):
             pieces.append(piece)
             size += len(piece)
@@ -179,6 +180,7 @@ class _OutputFile:
 
     async def rest(self) -> None:
         """Write the buffered data."""
-        data, self._gathered = bytes(self._gathered), bytearray()
+        data = bytes(self._gathered)
+        self._gathered = bytearray()
         if data:
             await self._write(data)

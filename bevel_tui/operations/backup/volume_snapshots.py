@@ -24,7 +24,9 @@ from bevel_tui.records.text.shell import kubectl
 
 _VERSION = f"{SNAPSHOTS}/v1"
 #: timeouts in seconds until a snapshot is taken, until the provider has stored it, and until another cluster knows it
-_CUT, _STORED, _KNOWN = 300.0, 6 * 3600.0, 300.0
+_CUT = 300.0
+_STORED = 6 * 3600.0
+_KNOWN = 300.0
 #: seconds for which an error may persist; the controller repeats what has failed
 _REPEATED = 60.0
 
@@ -75,7 +77,8 @@ async def delete_snapshots(access: ConnectedCluster, namespace: str, names: Iter
     for name in names:
         with contextlib.suppress(ApiError, BevelError):
             ref = ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)
-            if content := (await read_object(access, ref)).status.text("boundVolumeSnapshotContentName"):
+            content = (await read_object(access, ref)).status.text("boundVolumeSnapshotContentName")
+            if content:
                 policy = {"spec": {"deletionPolicy": "Delete"}}
                 await access.client.patch(ObjectRef(_VERSION, "VolumeSnapshotContent", content), policy)
             await access.client.delete(ref)
@@ -87,7 +90,8 @@ async def _wait_for_status(
     """Wait until a field of a snapshot's status is set, and return the status. An error may persist for `patience`
     seconds."""
     loop = asyncio.get_running_loop()
-    end, error = loop.time() + seconds, ""
+    end = loop.time() + seconds
+    error = ""
     try:
         async with asyncio.timeout_at(end) as limit:
             async for _, snapshot in access.client.watch(
@@ -96,7 +100,8 @@ async def _wait_for_status(
                 status = KubeObject(snapshot).status
                 if status.flag(field):
                     return status
-                last_error, error = error, status.text("error", "message")
+                last_error = error
+                error = status.text("error", "message")
                 if bool(error) != bool(last_error):
                     limit.reschedule(min(end, loop.time() + patience) if error else end)
     except TimeoutError:

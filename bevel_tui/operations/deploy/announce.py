@@ -72,7 +72,8 @@ def announce_effects(run: Run, proposal: Proposal) -> None:
     # without records, an effect also states who has access, which is no news if nothing changes
     if proposal.running.has_records or any(map(may_change, proposal.decisions.values())):
         emit_effects(run, proposal.effects)
-    if corrections := list_available_corrections(proposal.decisions):
+    corrections = list_available_corrections(proposal.decisions)
+    if corrections:
         security = sum(correction.is_security for correction in corrections)
         text = (
             f"Corrections are available for this network: {len(corrections)}, {security} of them for security. "

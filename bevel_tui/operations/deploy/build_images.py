@@ -74,7 +74,8 @@ async def build_images(run: Run, running: Running) -> None:
 @contextmanager
 def _report_as_step(run: Run, build: ImageBuild) -> Iterator[Callable[[str], None]]:
     """Show a build as a step of its first cluster. Yields the function that says what the step waits for."""
-    cluster, began = build.deployments[0][0], time.monotonic()
+    cluster = build.deployments[0][0]
+    began = time.monotonic()
     step = f"{cluster}/image of {build.subject}"
     outcome: StepOutcome = "cancelled"
     reason = None
@@ -83,7 +84,8 @@ def _report_as_step(run: Run, build: ImageBuild) -> Iterator[Callable[[str], Non
         yield lambda text: run.emit(StepWaiting(step=step, cluster=cluster, waiting_for=(text,)))
         outcome = "ok"
     except BevelError as error:
-        outcome, reason = "failed", error.message
+        outcome = "failed"
+        reason = error.message
         raise
     finally:
         took = time.monotonic() - began
@@ -158,7 +160,8 @@ async def build_and_push(
     reported_steps: set[str] = set()
 
     def report_step(line: str) -> None:
-        if (match := _STEP.match(line)) and line not in reported_steps:  # BuildKit repeats steps that run side by side
+        match = _STEP.match(line)
+        if match and line not in reported_steps:  # BuildKit repeats steps that run side by side
             reported_steps.add(line)
             report(printable((match[1] or match[2]).strip(), 100))
 

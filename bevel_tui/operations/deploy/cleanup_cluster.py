@@ -126,7 +126,8 @@ def _is_done(run: Run) -> bool:
 
 
 async def _remove_steps(removal: Removal, steps: tuple[Step, ...]) -> None:
-    needs, ids = removal_needs(removal.run.plan.steps), {step.id for step in steps}
+    needs = removal_needs(removal.run.plan.steps)
+    ids = {step.id for step in steps}
     await removal.carry_out(steps, {name: tuple(need for need in needs[name] if need in ids) for name in ids})
 
 

@@ -35,7 +35,8 @@ def merge_decisions(first: Proposal, fresh: Proposal, locked: Iterable[str]) -> 
     """
     require_consent(fresh)
     for name in locked:
-        before, now = first.running.records_in(name), fresh.running.records_in(name)
+        before = first.running.records_in(name)
+        now = fresh.running.records_in(name)
         if (now.founding, now.inventory.get(NETWORK_KEY)) != (before.founding, before.inventory.get(NETWORK_KEY)):
             raise BevelError(
                 Code.LEASE_HELD,

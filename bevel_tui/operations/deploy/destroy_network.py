@@ -63,7 +63,8 @@ async def _observe_and_decide(run: Run) -> Proposal:
 
 async def execute(run: Run, proposal: Proposal) -> None:
     """Remove the steps under the Leases, and then the network's records. Raises BevelError."""
-    run.proposal, steps = proposal, proposal.all_steps
+    run.proposal = proposal
+    steps = proposal.all_steps
     for text in proposal.staying:
         run.warn(text)
     changing = {cluster_of(step) for step in proposal.removed} | set(_list_emptied_clusters(proposal))
@@ -101,7 +102,8 @@ def _list_emptied_clusters(proposal: Proposal) -> list[str]:
 
 
 async def _delete_network_records(run: Run, access: ConnectedCluster, last_inventory: Mapping[str, str]) -> None:
-    name, proposal = run.plan.network_name, run.proposal
+    name = run.plan.network_name
+    proposal = run.proposal
     with explain_api_errors(access.client):
         has_founding = bool((await recorded_state.read_history(access.client, name)).founding)
         if not has_founding and proposal.former_record is not None and not run.options.purge_data:
@@ -111,7 +113,8 @@ async def _delete_network_records(run: Run, access: ConnectedCluster, last_inven
 
 async def _report_remains(run: Run, steps: tuple[Step, ...], kept: frozenset[str]) -> None:
     """Send a notice for each kind of object that a removal of `steps` has left. Others need the `kept` ones. Raises BevelError."""
-    if others := [organization.name for organization in run.network.organizations if not organization.managed]:
+    others = [organization.name for organization in run.network.organizations if not organization.managed]
+    if others:
         run.emit(Notice(text=f"Nothing of {', '.join(others)} was removed.", code=OTHERS_STAY))
     await _report_ledger_data(run, steps)
     for step in steps:
@@ -133,7 +136,8 @@ async def _report_ledger_data(run: Run, steps: tuple[Step, ...]) -> None:
         return
     ledger = [step for step in select_releases(steps) if step.origin == "ledger"]
     holders = await run.evaluate(lambda running: select_each(running.has_data, filter(running.is_own, ledger)))
-    if names := dict.fromkeys(f"{step.cluster}/{step.namespace}" for step in holders):
+    names = dict.fromkeys(f"{step.cluster}/{step.namespace}" for step in holders)
+    if names:
         text = (
             f"Ledger data stays in {', '.join(names)}: volumes, keys and genesis. The next deployment reuses this data."
         )
@@ -148,7 +152,8 @@ async def _purge_local_clusters(run: Run) -> bool:
     local = find_local_network(run.network) if run.options.purge_data else None
     if local is None or not all(organization.managed for organization in run.network.organizations):
         return False
-    if others := await _list_other_networks(local):
+    others = await _list_other_networks(local)
+    if others:
         run.warn(f"The local clusters stay, because they also have network {', '.join(others)}.")
         return False
     run.started(())

@@ -34,13 +34,16 @@ async def read_domain_states(
 
     It needs neither the network's records nor decided domains, because users ask before the first deployment.
     """
-    options, backends, plan = options or RunOptions(), parts or Backends(), plan or build(network)
+    options = options or RunOptions()
+    backends = parts or Backends()
+    plan = plan or build(network)
     names = {step.cluster for step in _list_own_domains(plan)}
     async with open_clusters(network, names, options.kubeconfig, backends.connect) as clusters:
         await require_members(network, clusters)
         if find_undecided(plan):
             proposal = await make_proposal(network, clusters, make_command("read", options), options, backends)
-            network, plan = proposal.network, proposal.plan
+            network = proposal.network
+            plan = proposal.plan
         reach = backends.reach(network, options)
         return await gather_all(
             _read_domain_state(network, plan, clusters[step.cluster], reach, step) for step in _list_own_domains(plan)

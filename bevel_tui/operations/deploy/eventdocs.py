@@ -82,7 +82,8 @@ def _format_default(value: object) -> str:
 
 
 def _describe_type(kind: Any) -> str:
-    origin, inner = get_origin(kind), get_args(kind)
+    origin = get_origin(kind)
+    inner = get_args(kind)
     if origin is Annotated:
         return _describe_type(inner[0])
     if origin is Literal:

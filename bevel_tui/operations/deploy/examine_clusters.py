@@ -36,11 +36,13 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
 
 async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer]:
     answers = []
-    if error := (await apply_rule(judge_permissions, replace(proposal, rejection=None), tools.clusters)).rejection:
+    error = (await apply_rule(judge_permissions, replace(proposal, rejection=None), tools.clusters)).rejection
+    if error:
         summary = "; ".join(error.details) or error.message
         answers.append(_answer(subject="permissions", status="failed", summary=summary, remedy=error.remedy))
     for obstacle in proposal.obstacles:
-        summary, status = f"{obstacle.problem.cause} [{obstacle.code}]", "failed" if obstacle.is_certain else "warning"
+        summary = f"{obstacle.problem.cause} [{obstacle.code}]"
+        status = "failed" if obstacle.is_certain else "warning"
         answers.append(
             _answer(subject=obstacle.cluster, status=status, summary=summary, remedy=obstacle.problem.remedy)
         )

@@ -45,7 +45,8 @@ def begin_execution(run: Run, proposal: Proposal) -> RunContext:
 async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> None:
     """Carry out these steps of the plan, then the final checks."""
     await _order_steps(ctx, steps)
-    progress, options = run.progress, run.options
+    progress = run.progress
+    options = run.options
     tasks = []
     positions = {name: position for position, name in enumerate(progress.needs)}
     for step in sorted(run.select_steps(steps), key=lambda step: positions[step.id]):
@@ -117,7 +118,8 @@ def needs_and_parts(steps: tuple[Step, ...]) -> tuple[dict[str, tuple[str, ...]]
     """
     by_id = {step.id: step for step in steps}
     ours = {step.id: step for step in steps if isinstance(step, ReleaseStep) and step.managed}
-    needs, parts = run_needs(steps), dict[str, dict[str, Hashable]]()
+    needs = run_needs(steps)
+    parts = dict[str, dict[str, Hashable]]()
     for name, all_waits in collect_waits(steps).items():
         if needs[name]:
             waits = {need: wait for need, wait in all_waits.items() if need in ours}
@@ -140,7 +142,8 @@ def _make_task(ctx: RunContext, step: Step, needs: tuple[str, ...], parts: Mappi
         slots = ("helm", f"helm/{step.cluster}")
         if step.lane:
             slots = (*slots, f"lane/{step.cluster}/{step.lane}")
-    after, budget = ctx.schedule.after.get(step.id, ()), _choose_budget(ctx, step, starts_early=bool(parts))
+    after = ctx.schedule.after.get(step.id, ())
+    budget = _choose_budget(ctx, step, starts_early=bool(parts))
     return Task(step.id, tuple(need for need in needs if need not in after), slots, budget, after, parts)
 
 

@@ -40,7 +40,8 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
     if run.cancel.stopping.is_set():
         skip_rest(run, Result("cancelled", "stopped"))
         return False
-    if unfinished_ids := run.progress.find_unfinished([step.id for step in steps]):
+    unfinished_ids = run.progress.find_unfinished([step.id for step in steps])
+    if unfinished_ids:
         skip_rest(run, skip_for(unfinished_ids[0]))
     return not unfinished_ids
 

@@ -62,7 +62,8 @@ async def find_missing_roles(network: Network, options: RunOptions | None = None
         for cluster, access in clusters.items():
             own_steps = [step for step in steps if step.cluster == cluster]
             with explain_api_errors(access.client):
-                if manifest := await _write_manifest(network, access, own_steps, permissions[cluster]):
+                manifest = await _write_manifest(network, access, own_steps, permissions[cluster])
+                if manifest:
                     manifests[cluster] = manifest
     return manifests
 

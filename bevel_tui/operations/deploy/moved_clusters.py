@@ -30,7 +30,8 @@ async def read_predecessor(kubeconfig: str | None, question: FindPredecessor) ->
     """Answer the question from all contexts of the kubeconfig. Raises BevelError if the cluster stops responding."""
     for file in dict.fromkeys((kubeconfig, question.kubeconfig or kubeconfig)):
         sites = await find_all_sites(question.network, file)
-        if site := next((site for site in sites if site.identity == question.uid), None):
+        site = next((site for site in sites if site.identity == question.uid), None)
+        if site:
             site = replace(site, kubeconfig=site.kubeconfig or file)
             async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
                 rule = partial(list_running_nodes, cluster=site.cluster, namespaces=question.namespaces)
@@ -44,7 +45,8 @@ async def retire_predecessors(run: Run) -> None:
     predecessors = await apply_rule(find_predecessors, run.proposal, run.clusters, readers)
     homes = run.proposal.running.placement.predict_homes()
     for name, predecessor in predecessors.items():
-        site, context = predecessor.site, quoted(predecessor.site.context)
+        site = predecessor.site
+        context = quoted(predecessor.site.context)
         if homes[name].uid == site.identity:  # the UID of the new cluster cannot be read
             continue
         try:

@@ -99,7 +99,8 @@ def list_charts(network: Network, releases: Sequence[ReleaseStep]) -> tuple[Need
         if step.origin == "own":
             continue
         source = load_release().addresses[0]
-        if stated := getattr(network.charts, step.origin):
+        stated = getattr(network.charts, step.origin)
+        if stated:
             source = stated.path or hide_credentials(stated.repository or stated.oci)
         elif step.origin == "gateways":
             source = CHARTS[step.chart].oci or CHARTS[step.chart].repository or source

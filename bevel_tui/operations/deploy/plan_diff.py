@@ -57,7 +57,8 @@ from bevel_tui.records.trees import map_leaves
 #: maximum number of values that are shown; others are only counted
 LIMIT = 20
 #: characters of a value that a `Difference` keeps, and that it shows
-_KEPT, _SHOWN = 200, 60
+_KEPT = 200
+_SHOWN = 60
 _EMPTY: tuple[object, ...] = (None, {}, [], ())
 
 
@@ -126,7 +127,8 @@ def value_differences(
         elif secrets is not None and secrets.fill(wanted) not in (None, observed):
             yield Difference(path, MASK, masked(wanted))
         return
-    if children := _pair_children(observed, wanted, path):
+    children = _pair_children(observed, wanted, path)
+    if children:
         for child_path, observed_child, wanted_child in children:
             yield from value_differences(observed_child, wanted_child, secrets, child_path)
     elif observed != wanted and not (observed in _EMPTY and wanted in _EMPTY):
@@ -141,7 +143,8 @@ def _pair_children(observed: object, wanted: object, path: str) -> list[tuple[st
         return [(f"{prefix}{name}", observed.get(name), wanted.get(name)) for name in {**wanted, **observed}]
     if not isinstance(wanted, list | tuple) or not isinstance(observed, list | tuple):
         return []
-    old, new = _by_name(observed), _by_name(wanted)
+    old = _by_name(observed)
+    new = _by_name(wanted)
     if old and new and old.keys() != new.keys():  # an entry was added or removed (port, variable)
         return [(f"{path}[{name}]", old.get(name), new.get(name)) for name in new | old]
     if len(wanted) != len(observed):
@@ -220,7 +223,8 @@ async def compare_deployment(
 
     The gate's refusals are in the proposal. Only a conflict with another network is raised.
     """
-    network, backends = network if plan else read_versions(network), parts or Backends()
+    network = network if plan else read_versions(network)
+    backends = parts or Backends()
     command = make_command("deploy", options, plan, "preview")
     names = list_used_clusters(network, command)
     async with (

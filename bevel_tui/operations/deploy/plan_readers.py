@@ -64,7 +64,8 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
 
 
 async def _look_at_cluster(options: RunOptions, backends: BackendFactories, question: OtherCluster) -> Running:
-    name, network = question.name, question.network
+    name = question.name
+    network = question.network
     asked = [each for namespace in question.namespaces for each in list_namespace_questions(name, namespace)]
     asked += [OneObject(name, ref) for ref in (SYSTEM, inventory_ref(network.name), founding_ref(network.name))]
     clusters: dict[str, ConnectedCluster] = {}

@@ -104,7 +104,8 @@ async def propose(
 
     The commands ``read`` and ``check`` go on without clusters that cannot be used, as long as one can.
     """
-    command, backends = make_command(name, options), Backends()
+    command = make_command(name, options)
+    backends = Backends()
     names = list_used_clusters(network, command)
     if name in {"read", "check"}:
         clusters, errors = await connect_some(network, names, options.kubeconfig, backends.connect)

@@ -35,7 +35,8 @@ async def apply_revocations(run: Run) -> None:
 
 
 async def _settle_organization(run: Run, org: OrganizationRenewal, consented: set[str], tolerated: set[str]) -> None:
-    name, record = org.organization.name, await read_record(org)
+    name = org.organization.name
+    record = await read_record(org)
 
     def list_open_users() -> set[str]:
         # a user whom this run has enrolled again has the attributes that the CA remembered
@@ -47,16 +48,20 @@ async def _settle_organization(run: Run, org: OrganizationRenewal, consented: se
         run.emit(Notice(cluster=org.access.name, text=f"{name} is revoking the certificates of {subjects}."))
         await revocation.revoke(org, record, users, identities, serials)
         text = f"The channels of {name} refuse the revoked certificates of {subjects}."
-        if staying := ", ".join(sorted(users & org.own.list_users(org.organization).keys())):
+        staying = ", ".join(sorted(users & org.own.list_users(org.organization).keys()))
+        if staying:
             text += f" Give applications the new keys of {staying} (`bevel-tui connect`)."
         run.emit(Notice(cluster=org.access.name, text=f"{text} Make a new backup.", code="revoked"))
 
-    users, (identities, serials) = consented | list_open_users(), list_strangers(run.proposal, org, record)
+    users = consented | list_open_users()
+    (identities, serials) = list_strangers(run.proposal, org, record)
     if users or identities or serials:
         await revoke(users, identities, serials)
     elif not is_published(org, record):
         await publish_lists(org, record)
-    if users := list_open_users():  # the channels knew more than the record
+    users = list_open_users()
+    if users:  # the channels knew more than the record
         await revoke(users, [], [])
-    if users := list_open_users():
+    users = list_open_users()
+    if users:
         raise renewal_error(f"The CA of {name} did not give {', '.join(sorted(users))} the preset's attributes.")

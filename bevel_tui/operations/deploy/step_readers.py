@@ -148,7 +148,8 @@ def list_step_readers(tools: StepTools) -> Readers:
         return tools.inbox.received.source(question.step)
 
     async def read_zone(question: ZoneChange) -> tuple[str, str] | Problem:
-        step, access = question.step, tools.clusters[question.step.cluster]
+        step = question.step
+        access = tools.clusters[question.step.cluster]
         try:
             change = await tools.reach.foresee(access, step, question.addresses, question.other_networks)
         except UpdateError as error:
@@ -156,7 +157,8 @@ def list_step_readers(tools: StepTools) -> Readers:
         return change.outcome, change.words
 
     async def read_log(question: LastLogLines) -> tuple[str, ...]:
-        client, lines = tools.clusters[question.cluster].client, list[str]()
+        client = tools.clusters[question.cluster].client
+        lines = list[str]()
         for previous in (False, True):
             try:
                 lines += await client.logs(

@@ -37,7 +37,8 @@ def render_files(export_plan: ExportPlan, target: ExportTarget) -> dict[str, str
     home = {"name": "in-cluster", "namespace": NAMESPACE}
     contents = {"root.yaml": render_application(export_plan.network.name, None, {"path": "apps"}, home, _SELF_HEALING)}
     for cluster in export_plan.clusters():
-        name, folder = f"{cluster}-groundwork", f"groundwork/{cluster}"
+        name = f"{cluster}-groundwork"
+        folder = f"groundwork/{cluster}"
         objects = prerequisites.build_namespaces(export_plan, cluster)
         objects += prerequisites.build_store_objects(export_plan, cluster, target.store)
         contents[f"{folder}/objects.yaml"] = dump_documents(objects)

@@ -42,15 +42,19 @@ def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> lis
     """The manual steps before or during the deployment, one sentence each."""
     export_plan = ExportPlan(network, plan)
     sentences = []
-    if open_values := list(list_open_values(export_plan)):
+    open_values = list(list_open_values(export_plan))
+    if open_values:
         sentences.append(f"{len(open_values)} values need your input (marked FILL-IN, listed in README.md)")
     if target.engine != "helmfile" and target.repository == REPOSITORY:
         sentences.append("--repository is missing: replace the placeholder with your Git repository")
-    if manual := by_hand(export_plan, target):
+    manual = by_hand(export_plan, target)
+    if manual:
         sentences.append(f"{len(manual)} handoffs are manual: run the scripts in handoffs/")
-    if keys := prerequisites.list_keys(export_plan):
+    keys = prerequisites.list_keys(export_plan)
+    if keys:
         sentences.append(f"{len(keys)} Secrets with node keys are missing: README.md explains how to create them")
-    if held := find_holds(export_plan, target):
+    held = find_holds(export_plan, target)
+    if held:
         sentences.append(f"{len(held)} releases are on hold until you resume them: README.md explains when to do so")
     return sentences
 

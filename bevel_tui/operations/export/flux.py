@@ -33,7 +33,8 @@ def render_files(export_plan: ExportPlan, target: ExportTarget) -> dict[str, str
         folder = f"clusters/{cluster}"
         contents[f"{folder}/00-namespaces.yaml"] = dump_documents(prerequisites.build_namespaces(export_plan, cluster))
         contents[f"{folder}/01-source.yaml"] = dump_documents([_build_source(export_plan, target)])
-        if external_secrets := prerequisites.build_store_objects(export_plan, cluster, target.store):
+        external_secrets = prerequisites.build_store_objects(export_plan, cluster, target.store)
+        if external_secrets:
             contents[f"{folder}/02-external-secrets.yaml"] = dump_documents(external_secrets)
         for step in export_plan.releases:
             if step.cluster == cluster:
@@ -72,11 +73,13 @@ def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> 
         "upgrade": action,
         "values": plain,
     }
-    if needs := [earlier for earlier in export_plan.before(step) if earlier.cluster == step.cluster]:
+    needs = [earlier for earlier in export_plan.before(step) if earlier.cluster == step.cluster]
+    if needs:
         spec["dependsOn"] = [{"name": need.release, "namespace": need.namespace} for need in needs]
     if held:
         spec["suspend"] = True
-    if gaps := prerequisites.secret_gaps(step):
+    gaps = prerequisites.secret_gaps(step)
+    if gaps:
         secret = prerequisites.VALUES_SECRET.format(step.release)
         spec["valuesFrom"] = [{"kind": "Secret", "name": secret, "valuesKey": prerequisites.VALUES_KEY}]
         for gap in gaps:

@@ -62,7 +62,8 @@ def _render_commands(export_plan: ExportPlan, handoff: HandoffStep, chart: str |
 
 def _to_file(command: str, target: str) -> list[str]:
     """It writes a temporary file first, so that an incomplete file is never installed."""
-    part, folder = shell.quoted(f"{target}.part"), shell.quoted(target.rsplit("/", maxsplit=1)[0])
+    part = shell.quoted(f"{target}.part")
+    folder = shell.quoted(target.rsplit("/", maxsplit=1)[0])
     return [f"mkdir -p {folder}", f"{command} > {part}", f"test -s {part}", f"mv {part} {shell.quoted(target)}"]
 
 
@@ -138,7 +139,8 @@ def build_external_secrets(handoff: HandoffStep, store: str) -> dict[str, Mutabl
 
     Empty if External Secrets cannot do it: it copies only keys of Secrets, and fills no chart files.
     """
-    into, source = handoff.target_object, handoff.source
+    into = handoff.target_object
+    source = handoff.source
     if into is None or into.kind != "Secret" or source.kind != "Secret" or handoff.key is not None or not handoff.keep:
         return {}
     if handoff.cluster == handoff.target_cluster or handoff.crossing is not None:

@@ -57,13 +57,15 @@ def _build_release(export_plan: ExportPlan, step: ReleaseStep) -> dict[str, obje
         "values": [values_path(step)],
         "labels": {"part": "gateway" if step in export_plan.gateways else "ledger"},
     }
-    if needs := export_plan.before(step):
+    needs = export_plan.before(step)
+    if needs:
         release_entry["needs"] = [
             f"{export_plan.context(need.cluster)}/{need.namespace}/{need.release}" for need in needs
         ]
     if step.later:
         release_entry |= {"wait": False, "waitForJobs": False}
-    if hooks := list(_list_hooks(export_plan, step)):
+    hooks = list(_list_hooks(export_plan, step))
+    if hooks:
         release_entry["hooks"] = hooks
     return release_entry
 

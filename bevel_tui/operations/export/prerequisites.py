@@ -109,7 +109,8 @@ def build_store_objects(export_plan: ExportPlan, cluster: str, store: str | None
         manifests.append(_build_generated_secret(step, [password.key for password in step.passwords], store))
     manifests += [_build_values_secret(release, store) for release in _list_releases_with_secrets(export_plan, cluster)]
     for handoff in export_plan.handoffs:
-        if manifest := build_external_secrets(handoff, store).get(cluster):
+        manifest = build_external_secrets(handoff, store).get(cluster)
+        if manifest:
             manifests.append(manifest)
     return manifests
 
@@ -196,7 +197,8 @@ def _build_command(kubectl: str, step: SecretStep) -> str:
     if step.secret_type == "Opaque":  # noqa: S105 - a type
         fields = ", ".join(f'"{key}": (env.v{i} | @base64)' for i, key in enumerate(data))
         return _build_secret_command(kubectl, step.name, list(data.values()), fields)
-    user, password = data["username"], data["password"]
+    user = data["username"]
+    password = data["password"]
     return (
         f"jq -n --arg user {_quote_value(user)} --arg word {_quote_value(password)} "
         f'\'{{auths: {{"{data["server"]}": {{username: $user, password: $word, auth: ($user + ":" + $word | @base64)}}}}}}\' '
@@ -211,7 +213,8 @@ def _build_passwords_command(kubectl: str, step: PasswordsStep) -> str:
     assignments = []
     for index, password in enumerate(step.passwords):
         value = "echo p$(openssl rand -hex 16)"
-        if (witness := password.former_if) is not None:
+        witness = password.former_if
+        if witness is not None:
             lookup = f"{kubectl} get {witness.kind.lower()} {witness.name} --ignore-not-found -o name"
             value = f'[ -n "$({lookup})" ] && echo {shell.quoted(password.former)} || {value}'
         assignments.append(f"v{index}=$({value})")

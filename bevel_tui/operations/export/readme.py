@@ -50,7 +50,8 @@ In this folder, run:
 
 def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
     """The text of README.md."""
-    network, engine = export_plan.network, target.engine
+    network = export_plan.network
+    engine = target.engine
     bootstrap = "\n".join(
         f"    {kubectl(export_plan.context(c))} apply -f clusters/{c}/ -R   # or a Flux Kustomization for that folder"
         for c in export_plan.clusters()
@@ -144,7 +145,8 @@ def _explain_secrets(export_plan: ExportPlan, target: ExportTarget) -> list[str]
         *(_explain_argocd_values(export_plan) if target.engine == "argocd" else ()),
         *_explain_passwords(export_plan, target.store),
     ]
-    if keys_steps := prerequisites.list_keys(export_plan):
+    keys_steps = prerequisites.list_keys(export_plan)
+    if keys_steps:
         lines += [*_node_keys(export_plan, keys_steps, target.store), ""]
     return ["## Secrets\n", *lines, ""] if lines else []
 
@@ -261,7 +263,8 @@ def _explain_holds(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
 
 def _by_hand(handoff: HandoffStep) -> str:
     """One manual handoff."""
-    source, target_object = handoff.source, handoff.target_object
+    source = handoff.source
+    target_object = handoff.target_object
     into = handoff.target_step or (
         f"{target_object.kind} {target_object.name}" if target_object else handoff.target_cluster
     )

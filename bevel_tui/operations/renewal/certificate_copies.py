@@ -48,7 +48,8 @@ def _find_copies(
     for kind in kinds:
         for listed in running.list(cluster, "v1", kind, namespace, labels="owner!=helm"):
             obj = KubeObject({**listed, "apiVersion": "v1", "kind": kind})
-            if keys := [key for key, text in obj.data.items() if _is_same_certificate(kind, text, pem)]:
+            keys = [key for key, text in obj.data.items() if _is_same_certificate(kind, text, pem)]
+            if keys:
                 copies.append((obj, keys))
     return copies
 

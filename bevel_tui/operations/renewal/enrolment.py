@@ -68,7 +68,8 @@ async def _sign_unknown(
     if not numbers:
         return {}
     now = datetime.now(UTC).replace(microsecond=0)
-    ends, begins = min(now + _YEAR, parse_certificate(org.known.ca).not_valid_after_utc), now - timedelta(minutes=5)
+    ends = min(now + _YEAR, parse_certificate(org.known.ca).not_valid_after_utc)
+    begins = now - timedelta(minutes=5)
     wanted = [LongerCertificate(entries[number].pem, ends, begins=begins, issuer=org.known.ca) for number in numbers]
     return dict(zip(numbers, await sign_with_ca(org, wanted), strict=True))
 

@@ -24,7 +24,8 @@ from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 
-_KIND, _NAME = "PrometheusRule", "ledger-certificates"
+_KIND = "PrometheusRule"
+_NAME = "ledger-certificates"
 
 
 async def update_expiry_alerts(network: Network, clusters: Mapping[str, ConnectedCluster]) -> None:
@@ -35,7 +36,8 @@ async def update_expiry_alerts(network: Network, clusters: Mapping[str, Connecte
         labels = {**network_labels(network.name), **network.monitoring.labels}
         # an account that may only renew leaves the rule to the next deployment
         try:
-            if change := await evaluate_in(org.access, partial(_decide_rule, org, labels)):
+            change = await evaluate_in(org.access, partial(_decide_rule, org, labels))
+            if change:
                 await _write_rule(org.access, *change)
         except (Forbidden, UnknownKind):
             continue

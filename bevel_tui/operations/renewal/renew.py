@@ -147,7 +147,8 @@ async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
     """Give the due users new keys. None is due afterwards."""
     if org.due:
         await revoke(org, await read_record(org), [user.name for user in org.due])
-    users, org.due = org.due, ()
+    users = org.due
+    org.due = ()
     return [
         org.report("renewed", user, "it has new keys, and all its earlier certificates are revoked") for user in users
     ]
@@ -155,7 +156,8 @@ async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
 
 async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Renewal, None]:
     """Renew expired administrators with the old CA certificate, because they must sign the change of the CA."""
-    if expired := [admin for admin in org.known.of("administrator") if admin.ends < time.time() and not admin.cut_off]:
+    expired = [admin for admin in org.known.of("administrator") if admin.ends < time.time() and not admin.cut_off]
+    if expired:
         await enrol_identities(org, expired)
         for administrator in expired:
             yield await _renew_person(org, administrator)
@@ -191,18 +193,22 @@ async def _renew_authority(
     The ledger's configuration is changed first, so that it accepts the nodes' old and new certificates alike. The old
     certificate stays in the Secret until the end, so that a later run can continue. Raises BevelError.
     """
-    secret, key = org.own.CA_SECRET, "tls.crt"
+    secret = org.own.CA_SECRET
+    key = "tls.crt"
     if org.known.ca_before is None:
         if read_expiry(org.known.ca) < time.time():
             reason = "has expired, so its nodes can no longer connect. Renewing the CA requires a working ledger."
             raise renewal_error(f"The CA certificate of {org.organization.name} {reason}")
-        old, period = org.known.ca, org.ca_period or lifetime(org.known.ca)
+        old = org.known.ca
+        period = org.ca_period or lifetime(org.known.ca)
         renewal_time = datetime.now(UTC).replace(microsecond=0)
         (new,) = await sign_with_ca(org, [LongerCertificate(old, renewal_time + period)])
         annotations = {CA_PERIOD: f"{period.total_seconds():.0f}", UNFINISHED: renewal_time.isoformat()}
         await patch_secrets_and_vault(org, {secret: {key: new, key + BEFORE: old}}, annotations)
-        org.known, org.ca_renewed = replace(org.known, ca=new, ca_before=old), True
-    old, new = org.known.ca_before or b"", org.known.ca
+        org.known = replace(org.known, ca=new, ca_before=old)
+        org.ca_renewed = True
+    old = org.known.ca_before or b""
+    new = org.known.ca
     yield org.report_ca("enrolled")
     places = org.own.read_ledger(await change_ledger(org, CertificateChange("replace", old=old, new=new)))
     yield org.report_ca("published", ", ".join(places))

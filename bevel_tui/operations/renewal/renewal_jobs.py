@@ -30,7 +30,8 @@ async def run_script(site: RenewalSite, job: ScriptJob, settings: tuple[str, Obj
     Raises BevelError if the Job cannot run, exceeds its deadline, or ends early.
     """
     image, pod = settings or await site.find_job_settings()
-    name, access = name_job("renewal"), site.access
+    name = name_job("renewal")
+    access = site.access
     manifest = job.build(name, site.namespace, network_labels(site.network.name), image, pod)
     try:
         lines = await run_job(access, apply_to_job(site.network, access.name, manifest), job.seconds, tail=_LINES)

@@ -75,7 +75,8 @@ async def revoke(
     await replace_keys(org, staying)
     await _mark_users(org, staying, REPLACED)
     await reread_secrets(org)
-    if unknown := ", ".join(f"{serial:x}" for serial in serials if serial not in revoked):
+    unknown = ", ".join(f"{serial:x}" for serial in serials if serial not in revoked)
+    if unknown:
         message = f"The CA of {org.organization.name} has no certificate with the serial number {unknown} among those that `close` lists."
         raise BevelError(Code.USAGE, message, remedy=f"List the certificates: bevel-tui close {org.network.name}")
 
@@ -83,7 +84,8 @@ async def revoke(
 async def _revoke_in_ledger(
     org: OrganizationRenewal, record: RevocationRecord, serials: set[int], identities: set[str]
 ) -> None:
-    if unlisted := serials - record.serials:
+    unlisted = serials - record.serials
+    if unlisted:
         (signed_list,) = await sign_with_ca(org, [RevocationList(org.known.ca, unlisted)])
         record.lists.add(base64.b64encode(signed_list).decode())
     record.identities |= identities
@@ -95,7 +97,8 @@ async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: RevocationRequest)
     """Return the serial numbers for the ledger, also those that the CA had revoked before."""
     job = org.own.build_revocation_job(org.network, org.organization, withdrawal, org.known.ca)
     reports = list(read_reports(await run_script(org, job)))
-    if refusals := [details for kind, details in reports if kind == "refused"]:
+    refusals = [details for kind, details in reports if kind == "refused"]
+    if refusals:
         raise renewal_error(f"The CA of {org.organization.name} did not revoke the certificates.", *refusals)
     issued = [x509.load_der_x509_certificate(base64.b64decode(text)) for kind, text in reports if kind == "issued"]
     # the ledger's configuration names earlier certificates of these keys, and would refuse a list with them for ever
@@ -171,8 +174,10 @@ def _take_public_values(
 
 def _make_key(entry: HeldCertificate) -> _KeyChange:
     """The draft is self-signed, and has the old subject."""
-    key, pem = ec.generate_private_key(ec.SECP256R1()), serialization.Encoding.PEM
-    subject, moment = entry.parsed.subject, entry.parsed.not_valid_before_utc
+    key = ec.generate_private_key(ec.SECP256R1())
+    pem = serialization.Encoding.PEM
+    subject = entry.parsed.subject
+    moment = entry.parsed.not_valid_before_utc
     signed = x509.CertificateBuilder(subject, subject, key.public_key(), 1, moment, moment).sign(key, hashes.SHA256())
     draft = HeldCertificate(
         entry.secret, entry.certificate + _NEXT, entry.key + _NEXT, entry.profile, signed.public_bytes(pem)

@@ -24,7 +24,8 @@ async def write_new_certificates(org: OrganizationRenewal, identity: EnrolledIde
     them."""
     changes: dict[str, dict[str, bytes]] = defaultdict(dict)
     for entry in identity.held:
-        if new := org.new.get((entry.secret, entry.certificate)):
+        new = org.new.get((entry.secret, entry.certificate))
+        if new:
             changes[entry.secret] |= {entry.certificate: new, entry.certificate + BEFORE: entry.pem}
     for copy in identity.authorities:
         if copy.before is None:

@@ -137,7 +137,8 @@ async def replace_readers(
     BevelError."""
     if not changed:
         return
-    network, owners = proposal.network, {secret.organization for secret in changed}
+    network = proposal.network
+    owners = {secret.organization for secret in changed}
     ours_first = sorted((org for org in network.organizations if org.managed), key=lambda org: org.name not in owners)
     for org in ours_first:
         await _replace_all_copies(clusters[org.cluster], namespace_of(network, org), changed)
@@ -145,7 +146,8 @@ async def replace_readers(
     stops = NodeStops(network, steps, clusters)
     ends = min(read_expiry(secret.pem) for secret in changed)
     for org in ours_first:
-        access, namespace = clusters[org.cluster], namespace_of(network, org)
+        access = clusters[org.cluster]
+        namespace = namespace_of(network, org)
         for name in await evaluate_in(access, partial(_list_readers, network, org, changed)):
             stop_signal.check()
             report = Renewal(
@@ -153,7 +155,8 @@ async def replace_readers(
             )
             remarks = []
             workload = ObjectRef("apps/v1", "StatefulSet", name, namespace)
-            if node := stops.find_node(_find_step_id(steps, access.name, workload)):
+            node = stops.find_node(_find_step_id(steps, access.name, workload))
+            if node:
                 async for stop_report in stops.wait_for_turn(node, stop_signal.check):
                     if stop_report.kind == "waits":
                         yield report.model_copy(update={"state": "due", "text": stop_report.text})

@@ -40,7 +40,8 @@ async def _run_vault_job(
     """Run the Job with image, environment and account of a container that reads from Vault, and its pod's spec."""
     job = vault_job.build_job(tasks, _read_environment(container), _find_ca_volume(container, spec), secrets)
     pod = {**select_fields(spec, *SCHEDULING, "affinity", "serviceAccountName"), "automountServiceAccountToken": True}
-    if refused := vault_job.read_refusals(await run_script(site, job, (container.image, pod))):
+    refused = vault_job.read_refusals(await run_script(site, job, (container.image, pod)))
+    if refused:
         raise renewal_error(f"Vault did not accept the new certificates for namespace {site.namespace}.", *refused)
 
 

@@ -134,7 +134,9 @@ def _list_clients(watching: CheckedClusters, network: str) -> dict[str, KubeClie
 
 async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: bool = True) -> Health:
     """Ask the nodes of a network, and return its health with their answers."""
-    snapshot, facts, earlier = watching.now(), watching.describe(network), watching.nodes.get(network, NO_ANSWERS)
+    snapshot = watching.now()
+    facts = watching.describe(network)
+    earlier = watching.nodes.get(network, NO_ANSWERS)
     nodes = await ask_nodes(snapshot, facts, _list_clients(watching, network), earlier, relays=relays)
     snapshot = replace(snapshot, checks=(), answers=nodes.answers, ledgers=nodes.figures)
     if needs_listed_voters(judge_health(snapshot, facts)) and (voters := await _read_voters(watching, network)):
@@ -161,7 +163,8 @@ async def _recount_requests(watching: CheckedClusters, network: str, health: Hea
     """Add what clients meet now to the answers of `ask_nodes_once`. Return whether their requests show no fault."""
     if not any(state.requests for state in health.nodes):
         return True
-    nodes, facts = watching.nodes.get(network, NO_ANSWERS), watching.describe(network)
+    nodes = watching.nodes.get(network, NO_ANSWERS)
+    facts = watching.describe(network)
     counted = await recount_requests(watching.now(), facts, _list_clients(watching, network), nodes)
     if counted is nodes:
         return True
@@ -243,14 +246,16 @@ async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: b
         return
     names = watching.names(network.name)
     reach = LiveReachability(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
-    rounds, start = CheckRounds((), platform(network.platform.type).checks().common), watching.checks.begin()
+    rounds = CheckRounds((), platform(network.platform.type).checks().common)
+    start = watching.checks.begin()
 
     async def check_cluster(step: CheckStep) -> None:
         feed = watching.cluster_of(network.name, step.cluster)
         if feed is None or feed.client is None or not step.managed:
             return
         results: dict[tuple[str, str], CheckResult] = {}
-        began, gateway = watching.checks.begin(), find_gateway_step(plan, step.cluster)
+        began = watching.checks.begin()
+        gateway = find_gateway_step(plan, step.cluster)
         try:
             located_step = replace(step, endpoints=await locate_endpoints(step.endpoints, feed.client, plan))
             access = await _open_access(feed, step.cluster)
@@ -295,7 +300,8 @@ def _rename_clusters(results: Iterable[CheckResult], names: Mapping[str, str]) -
 
 def _store_figures(watching: CheckedClusters, network: str, step: CheckStep, results: Iterable[CheckResult]) -> None:
     """Store what the nodes of a cluster have reported, with the seconds for which each height has been unchanged."""
-    key, now = f"{network}/{step.cluster}", time.time()
+    key = f"{network}/{step.cluster}"
+    now = time.time()
     cluster = watching.names(network).get(step.cluster, step.cluster)
     earlier = {figures.node: figures for figures in watching.ledgers.get(key, ())}
     current = []

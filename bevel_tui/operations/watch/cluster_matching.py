@@ -98,7 +98,8 @@ def _match_by_inventory(network: str, ways: Mapping[str, ContextChoice], cluster
     """Of several ways to one cluster, take the one that works and has the most rights."""
     matches = {}
     for name, way in ways.items():
-        if same := [cluster for cluster in clusters if cluster.roles.get(network) == name]:
+        same = [cluster for cluster in clusters if cluster.roles.get(network) == name]
+        if same:
             matches[name] = min(same, key=lambda one: (one.access.state != "ok", one.limits, one.way != way))
     return matches
 
@@ -112,7 +113,8 @@ def snapshot_names(networks: Iterable[Mapping[str, Seen]], clusters: Sequence[Se
                 names[cluster.way] = name
     for cluster in clusters:
         if cluster.way not in names:
-            context, used_names = cluster.way.context, set(names.values())
+            context = cluster.way.context
+            used_names = set(names.values())
             numbered = (f"{context}-{number}" for number in range(2, len(clusters) + 2))
             names[cluster.way] = next(name for name in (context, *numbered) if name not in used_names)
     return names

@@ -131,7 +131,11 @@ class RunningLogs:
     seconds.
     """
 
-    EVERY, SINCE, LINES, BYTES, CONTAINERS = 60.0, RECENT, 400, 1 << 16, 120
+    EVERY = 60.0
+    SINCE = RECENT
+    LINES = 400
+    BYTES = 1 << 16
+    CONTAINERS = 120
 
     def __init__(self) -> None:
         self.lines: dict[str, tuple[str, ...]] = {}
@@ -149,5 +153,6 @@ class RunningLogs:
 
         requests = list_running_containers(*(pod for pod in pods if pod.owner.kind == "StatefulSet"))
         logs = await read_logs(requests[: self.CONTAINERS], read_known_lines)
-        last_lines, self.lines = self.lines, {key: lines for key, lines in logs.items() if lines}
+        last_lines = self.lines
+        self.lines = {key: lines for key, lines in logs.items() if lines}
         return last_lines != self.lines

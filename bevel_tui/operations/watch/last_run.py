@@ -56,7 +56,8 @@ def _parse_events(path: Path) -> Iterator[JsonView]:
 
 def _build_result(network: str, clusters: dict[str, str], events: list[JsonView]) -> CheckResult | None:
     """Build the result from the first failed step, or from the end of a run that failed before its steps."""
-    started, finished = events[0], events[-1]
+    started = events[0]
+    finished = events[-1]
     failure = next(event for event in events if event.get("outcome") in _FAILED)
     step = next((step for step in started.parts("steps") if step.get("id") == failure.get("step")), JsonView())
     reason = failure.text("reason") or finished.text("error")

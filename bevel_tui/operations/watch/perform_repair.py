@@ -112,7 +112,8 @@ async def _rerun_job(access: ConnectedCluster, action: Action, proposal: RepairP
 
 async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:
     """Let Helm apply a revision again. If it fails, restore the revision that was deployed before."""
-    namespace, deployed = str(action.namespace), proposal.deployed_revision
+    namespace = str(action.namespace)
+    deployed = proposal.deployed_revision
     try:
         await take_back_revision(access.client, namespace, proposal.objects, is_put_back=action.kind == "put-back")
     except BevelError as error:

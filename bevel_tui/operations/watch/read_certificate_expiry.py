@@ -7,7 +7,8 @@ from bevel_tui.operations.watch.watch import Watching, WatchScope, nothing_found
 from bevel_tui.tasks import gather_or_stop
 
 #: timeouts in seconds for the clusters to respond, and for their Secrets to be read
-_SETTLE, _READ = 30.0, 120.0
+_SETTLE = 30.0
+_READ = 120.0
 
 
 async def read_expiry(wanted: WatchScope) -> Expiry:
@@ -21,7 +22,8 @@ async def read_expiry(wanted: WatchScope) -> Expiry:
             snapshot = watching.now()
     if not snapshot.clusters:
         raise nothing_found(watching)
-    observed_expiry, wanted_names = expiry(snapshot), {network.name for network in wanted.networks}
+    observed_expiry = expiry(snapshot)
+    wanted_names = {network.name for network in wanted.networks}
     if not wanted_names:
         return observed_expiry
     # a snapshot also contains other networks in the same clusters

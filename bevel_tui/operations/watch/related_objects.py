@@ -42,7 +42,8 @@ class RelatedKind(NamedTuple):
 
 #: codes of missing Secrets, which cert-manager may create, and of certificates that the gateway cannot use
 _TLS = frozenset({"POD-CFG", "POD-MOUNT", "TLS-MISSING", "TLS-SERVED"})
-_CERT_MANAGER, _ACME = "cert-manager.io/v1", "acme.cert-manager.io/v1"
+_CERT_MANAGER = "cert-manager.io/v1"
+_ACME = "acme.cert-manager.io/v1"
 #: reasons of events [node-problem-detector; the node monitoring agent of EKS]
 _PACKET_LOSSES = ("Conntrack", "PPSExceeded")
 RELATED: tuple[RelatedKind, ...] = (

@@ -72,7 +72,8 @@ async def read_helm_description(client: KubeClient, namespace: str, record: str)
     """Return Helm's description of one revision ("Release "x" failed: ..."). The values in the record are discarded."""
     with contextlib.suppress(ApiError, ValueError):
         for kind in ("Secret", "ConfigMap"):
-            if stored := await client.get(ObjectRef("v1", kind, record, namespace)):
+            stored = await client.get(ObjectRef("v1", kind, record, namespace))
+            if stored:
                 return decode(stored).description
     return ""
 
@@ -155,7 +156,8 @@ async def vault_health(address: str, namespaces: set[str], seconds: float = 5.0)
     """Request the health of a Vault, without a token. TLS is verified with this machine's trust store."""
     import aiohttp
 
-    url, sorted_namespaces = f"{address}/v1/sys/health", tuple(sorted(namespaces))
+    url = f"{address}/v1/sys/health"
+    sorted_namespaces = tuple(sorted(namespaces))
     try:
         async with proxies.send_request("GET", url, client_context(), seconds, allow_redirects=False) as response:
             state = _HEALTH.get(response.status, "strange")

@@ -172,7 +172,8 @@ def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
 
 def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, object]:
     """The fields by which the rule is applied again when the action runs. Empty if it restarts nothing that is ready."""
-    cluster, release = snapshot.cluster(action.cluster), action.name
+    cluster = snapshot.cluster(action.cluster)
+    release = action.name
     network = next((n for n in snapshot.networks if action.namespace in n.namespaces.get(action.cluster, ())), None)
     if cluster is None or network is None:
         return {}

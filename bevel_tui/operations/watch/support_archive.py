@@ -41,7 +41,9 @@ def write(snapshot: Snapshot, diagnosis: Diagnosis, path: Path) -> tuple[str, ..
         for name, text in files.items():
             content = text.encode()
             entry = tarfile.TarInfo(f"bevel-tui-bundle/{name}")
-            entry.size, entry.mode, entry.mtime = len(content), 0o600, int(snapshot.taken)
+            entry.size = len(content)
+            entry.mode = 0o600
+            entry.mtime = int(snapshot.taken)
             archive.addfile(entry, io.BytesIO(content))
     replace_file(path, gzip.compress(raw.getvalue(), mtime=0), is_private=True)
     return tuple(files)

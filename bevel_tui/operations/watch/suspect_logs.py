@@ -26,7 +26,9 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: limits for logs: lines and seconds of a running container, containers for one purpose
-_LINES, _SINCE, _CONTAINERS = 400, 900, 30
+_LINES = 400
+_SINCE = 900
+_CONTAINERS = 30
 #: maximum number of pods of one program whose logs are read
 _PODS = 3
 #: maximum number of rejections that are kept of a server's log

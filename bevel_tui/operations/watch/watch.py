@@ -536,7 +536,8 @@ class Watching:
 
         Without a change, it is the same object as before, because snapshots are compared.
         """
-        original, names = self._facts[network](), self.names(network)
+        original = self._facts[network]()
+        names = self.names(network)
         known_network = self._documents.get(network)
         feeds = self._match_feeds(known_network) if known_network else {}
         sources = (original, names, {cluster: feed.context for cluster, feed in feeds.items()})
@@ -667,7 +668,8 @@ def nothing_found(watching: Watching) -> BevelError:
     if len(unusable) == len(watching.feeds):
         message = "None of the clusters in the kubeconfig can be used."
         return BevelError(Code.CLUSTER_UNREACHABLE, message, details=lines, remedy=remedy)
-    if newer := [facts.name for facts in watching.now().networks if not facts.platform]:
+    newer = [facts.name for facts in watching.now().networks if not facts.platform]
+    if newer:
         return BevelError(
             Code.USAGE,
             f"Network {', '.join(newer)} was deployed with a newer version of bevel-tui. This version cannot read its inventory.",

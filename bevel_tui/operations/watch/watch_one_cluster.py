@@ -44,7 +44,8 @@ from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, 
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 #: seconds between two attempts to connect: minimum and maximum
-_FIRST, _LONGEST = 2.0, 30.0
+_FIRST = 2.0
+_LONGEST = 30.0
 #: timeout in seconds for a connection and the first response
 _PATIENCE = 12.0
 #: seconds between two measurements of the API's latency
@@ -174,7 +175,8 @@ class ClusterFeed:
         """Set the namespaces whose objects are kept. If there are new ones, the cluster is read again."""
         if namespaces == self.namespaces:
             return
-        last_namespaces, self.namespaces = self.namespaces, namespaces
+        last_namespaces = self.namespaces
+        self.namespaces = namespaces
         if self.client is None:
             return
         if namespaces is None or last_namespaces is None or not namespaces <= last_namespaces:
@@ -254,7 +256,8 @@ class ClusterFeed:
                 self.access = Access("broken", message, self.client.server if self.client else "")
             finally:
                 if self.client is not None:
-                    client, self.client = self.client, None
+                    client = self.client
+                    self.client = None
                     await client.close()
             self.settled.set()
             self._report_change()
@@ -407,7 +410,8 @@ class ClusterFeed:
         if kind in {"Pod", "Secret", "Ingress", "Host"}:
             self._details.set()
         elif kind == "CustomResourceDefinition":
-            old_event, self._defined = self._defined, asyncio.Event()
+            old_event = self._defined
+            self._defined = asyncio.Event()
             old_event.set()
         self._report_change()
 
@@ -481,7 +485,8 @@ class ClusterFeed:
         if self.simulated:
             return False  # a simulated Vault's address does not respond; the logs of its pods show errors
         health = await gather_or_stop(*starmap(release_and_vault_details.vault_health, addresses.items()))
-        last_vaults, self._vaults = self._vaults, {vault.address: vault for vault in health}
+        last_vaults = self._vaults
+        self._vaults = {vault.address: vault for vault in health}
         return last_vaults != self._vaults
 
 

@@ -157,7 +157,8 @@ def _is_kept_annotation(obj: KubeObject, key: str) -> bool:
 
 
 def _reduce_metadata(obj: MutableObject) -> None:
-    meta, owners = get_mutable(obj, "metadata"), KubeObject(obj).owners
+    meta = get_mutable(obj, "metadata")
+    owners = KubeObject(obj).owners
     _keep_fields(meta, _META)
     if owners:
         meta["ownerReferences"] = [{key: owner.get(key) for key in ("kind", "name", "controller")} for owner in owners]
@@ -212,7 +213,8 @@ def _list_mutable(tree: MutableObject, *fields: str) -> list[MutableObject]:
 
 
 def _reduce_pod(obj: MutableObject) -> None:
-    spec, status = get_mutable(obj, "spec"), get_mutable(obj, "status")
+    spec = get_mutable(obj, "spec")
+    status = get_mutable(obj, "status")
     if spec.get("schedulerName") == "default-scheduler":
         del spec["schedulerName"]
     # on the node's network, ClusterFirst means the same as Default
@@ -229,7 +231,8 @@ def _reduce_pod(obj: MutableObject) -> None:
 
 
 def _reduce_container(container: MutableObject, *, is_unready: bool) -> None:
-    variables, mounts = _list_mutable(container, "env"), _list_mutable(container, "volumeMounts")
+    variables = _list_mutable(container, "env")
+    mounts = _list_mutable(container, "volumeMounts")
     environment = [variable for variable in variables if variable.get("name") in _ENV and "value" in variable]
     if "/external-dns" in str(container.get("image")):  # the remedy for its missing Secret needs the name of the key
         environment += [variable for variable in variables if "secretKeyRef" in get_mutable(variable, "valueFrom")]
@@ -266,7 +269,8 @@ def _reduce_event(obj: MutableObject) -> None:
             obj[field] = intern(str(obj[field]))
         else:
             obj.pop(field, None)
-    if component := JsonView(obj.pop("source", None)).text("component"):
+    component = JsonView(obj.pop("source", None)).text("component")
+    if component:
         obj["source"] = {"component": intern(component)}
 
 
@@ -292,9 +296,11 @@ def _reduce_workload(obj: MutableObject) -> None:
         ),
     )
     spec["serviceAccountName"] = pod.get("serviceAccountName")
-    if scope := _read_scope_settings(pod):
+    scope = _read_scope_settings(pod)
+    if scope:
         spec["told"] = scope
-    if filters := [argument for argument in _list_arguments(pod) if _FILTER_ARGUMENT.match(argument)]:
+    filters = [argument for argument in _list_arguments(pod) if _FILTER_ARGUMENT.match(argument)]
+    if filters:
         spec["filters"] = filters
 
 
@@ -346,7 +352,8 @@ def _reduce_definition(obj: MutableObject) -> None:
     spec = KubeObject(obj).spec
     versions = [{"name": version.get("name"), "served": version.get("served")} for version in spec.parts("versions")]
     obj["spec"] = {"group": spec.get("group"), "names": spec.get("names"), "versions": versions}
-    if strategy := spec.text("conversion", "strategy"):
+    strategy = spec.text("conversion", "strategy")
+    if strategy:
         service = spec.value("conversion", "webhook", "clientConfig", "service")
         obj["spec"]["conversion"] = {"strategy": strategy, "service": service}
 

@@ -83,7 +83,8 @@ def _refuse_addresses(cluster: str, addresses: Sequence[str], ipv4_addresses: Se
             remedy="Use a load balancer whose addresses the other clusters can reach, such as MetalLB. The command "
             "`minikube tunnel` assigns 127.0.0.1 when minikube runs in Docker on macOS or Windows. " + _OWN_DOMAIN,
         )
-    if reason := describe_unpublishable(addresses):
+    reason = describe_unpublishable(addresses)
+    if reason:
         raise BevelError(
             Code.GATEWAY_ADDRESS, f"Cluster {cluster} gets no names: {reason}.", remedy=UNPUBLISHABLE_REMEDY
         )

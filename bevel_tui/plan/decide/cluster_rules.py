@@ -55,7 +55,8 @@ def list_other_ledger(proposal: Proposal) -> list[Effect]:
     """Return the use of a ledger that the preset does not describe. In a single cluster, nothing else reveals a namesake."""
     if proposal.former_state is None:
         return []
-    running, wanted = _identify_ledger(proposal.former_state.founding), _identify_ledger(proposal.network)
+    running = _identify_ledger(proposal.former_state.founding)
+    wanted = _identify_ledger(proposal.network)
     differences = [
         f"{name} is {value} in the preset, but {running[name]} in the clusters"
         for name, value in wanted.items()
@@ -70,14 +71,16 @@ def _identify_ledger(network: Network) -> dict[str, object]:
     first = founder(network)
     marks = {f"platform.{name}": getattr(network.platform, name, None) for name in _LEDGER_SETTINGS}
     marks["the first organization"] = first.name
-    if not is_placeholder(domain := domain_of(network, first)):
+    domain = domain_of(network, first)
+    if not is_placeholder(domain):
         marks[f"the domain of {first.name}"] = domain
     return {name: value for name, value in marks.items() if value is not None}
 
 
 def _has_unproven_data(proposal: Proposal, cluster: str) -> bool:
     """Whether a cluster with another identity has organizations of which nothing shows that they are this network's."""
-    running, past = proposal.running, proposal.former_state
+    running = proposal.running
+    past = proposal.former_state
     if past is None or running.records_in(cluster).founding:  # such records agree with those of the other clusters
         return False
     return any(
@@ -86,7 +89,8 @@ def _has_unproven_data(proposal: Proposal, cluster: str) -> bool:
 
 
 def _is_unproven(proposal: Proposal, applied: Network, organization: Organization) -> bool:
-    name, cluster = organization.name, organization.cluster
+    name = organization.name
+    cluster = organization.cluster
     keys = stored_records.recall_fingerprints(proposal.running.records).get(name, {})
     if keys and any((user.name, user.cluster) == (name, cluster) for user in proposal.data_users):
         return False  # `network_state` compares these keys, and offers a consent
@@ -137,7 +141,8 @@ def require_former_clusters(proposal: Proposal, past: PermanentFacts, removals: 
         except BevelError as error:
             return error
 
-    if failures := {name: error for name, error in pair_each(find_failure, sorted(names)) if error is not None}:
+    failures = {name: error for name, error in pair_each(find_failure, sorted(names)) if error is not None}
+    if failures:
         first = next(iter(failures.values()))
         flags = " ".join(f"--forget-cluster {name}" for name in failures)
         raise BevelError(

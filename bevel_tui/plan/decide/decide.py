@@ -66,7 +66,9 @@ def decide(network: Network, running: Running, command: Command) -> Proposal:
 
 def _share_clusters(proposal: Proposal) -> Proposal:
     """Give the gateways what all networks of their cluster need, or state why the networks cannot share it."""
-    steps, command, name = proposal.plan.steps, proposal.command, proposal.network.name
+    steps = proposal.plan.steps
+    command = proposal.command
+    name = proposal.network.name
     shared = proposal.shared.without(_list_releases(proposal.former_steps) - _list_releases(steps))
     try:
         shared_gateways.refuse_shared_domains(proposal.installed_steps, shared)
@@ -82,7 +84,8 @@ def _share_clusters(proposal: Proposal) -> Proposal:
 
 def _judge_shared_gateways(proposal: Proposal, shared: shared_gateways.OtherNetworks) -> Proposal:
     """Warn of settings that a shared gateway ignores. Raises BevelError if it cannot serve the network."""
-    steps, name = proposal.installed_steps, proposal.network.name
+    steps = proposal.installed_steps
+    name = proposal.network.name
     shared_gateways.refuse_taken_ports(steps, shared)
     proposal = proposal.add_notices(compare_shared_gateways(steps, shared, name))
     shared_gateways.refuse_unenforced_ranges(steps, shared, name)
@@ -96,7 +99,8 @@ def _list_releases(steps: Iterable[Step]) -> set[tuple[str, str, str]]:
 
 def _judge_clusters(proposal: Proposal) -> Proposal:
     """Refuse clusters that are not the recorded ones, among them those that only the last deployment used."""
-    past, renamed = proposal.former_state, []
+    past = proposal.former_state
+    renamed = []
     if past is not None:
         renamed = cluster_rules.list_renamed_clusters(proposal.network, proposal.plan.steps, past, proposal.running)
         if not renamed and proposal.command.goal.changes_releases:
@@ -135,7 +139,8 @@ def _is_existing(running: Running, step: Step) -> bool:
 
 def _decide_destroy(proposal: Proposal) -> Proposal:
     present = removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
-    if other_ledger := cluster_rules.list_other_ledger(proposal):
+    other_ledger = cluster_rules.list_other_ledger(proposal)
+    if other_ledger:
         return proposal.judge(other_ledger)
     effects = (*removals.list_unnamed(proposal, present), *remaining_organizations.list_departure_effects(proposal))
     proposal = _pass_gate(replace(proposal, effects=effects), [*effects, *removals.list_for_destroy(proposal, present)])

@@ -91,7 +91,9 @@ def _refuse_running_nodes(network: Network, site: NetworkSite, running: Running,
 
 def _spare_dns_records(proposal: Proposal, cluster: str) -> Proposal:
     """Keep the gateway unless the cluster's only external-dns is removed before it. Raises BevelError."""
-    network, running, steps = proposal.network, proposal.running, proposal.plan.steps
+    network = proposal.network
+    running = proposal.running
+    steps = proposal.plan.steps
     own = [step for step in select_releases(steps) if step.id == external_dns_id(cluster)]
     leaving = [step for step in removals.select_present(proposal, own, purge=True) if not proposal.shared.used_by(step)]
     controllers = find_controllers(running.list_if_allowed(cluster, "apps/v1", "Deployment"))

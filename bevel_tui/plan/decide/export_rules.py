@@ -14,7 +14,8 @@ def list_differing_releases(proposal: Proposal) -> list[str]:
     """
     if proposal.former_record is None:
         return []
-    if rules := proposal.former_record.describe_own_rules():
+    rules = proposal.former_record.describe_own_rules()
+    if rules:
         raise BevelError(
             Code.DESTRUCTIVE,
             f"An export cannot contain the {rules}. Nodes from its files would leave the ledger of {proposal.network.name}.",

@@ -156,7 +156,8 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
 
 def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
     """Plan the changes since `past`, and find what they remove."""
-    command, running = proposal.command, proposal.running
+    command = proposal.command
+    running = proposal.running
     tried = _find_tried_network(running, past)
     recorded = replace(past, applied=tried or past.applied)
     recorded_steps = _plan_applied(command, recorded).steps
@@ -244,7 +245,8 @@ def _list_closing(proposal: Proposal) -> set[str]:
 
 
 def _plan_next_state(proposal: Proposal, past: Past) -> Proposal:
-    network, taken_ports = proposal.network, proposal.shared.taken()
+    network = proposal.network
+    taken_ports = proposal.shared.taken()
     if begins_new_ledger(proposal.effects) and GENESIS in proposal.command.allowed:
         network = resolve_defaults(network, founding=network)
         new_record = Past.of(network, taken_ports)
@@ -272,7 +274,8 @@ def _find_leaving_signers(
 
     Their releases are removed after all other steps, so their keys and nodes serve one last Job.
     """
-    network, leaving = proposal.network, _list_leaving_members(proposal, past)
+    network = proposal.network
+    leaving = _list_leaving_members(proposal, past)
     if not leaving or cluster_rules.list_renamed_clusters(network, proposal.plan.steps, past, proposal.running):
         return ()
     removals = find_removal_steps(former_steps, proposal.command.planner(network, past.after(network)).steps)

@@ -81,7 +81,8 @@ def load_rules() -> tuple[GateRule, ...]:
 
 def _parse_rule(row: Mapping[str, Any], table: Mapping[str, Any]) -> GateRule:
     fields = dict(row)
-    if consequence := fields.pop("consequence", None):
+    consequence = fields.pop("consequence", None)
+    if consequence:
         base = table["missing_keys"]
         fields["reason"] = f"{base['reason']}; {consequence}"
         fields["message"] = base["message"]

@@ -34,7 +34,8 @@ def list_gateway_removals(
     for cluster in proposal.running.clusters:
         own_steps = [step for step in steps if step.cluster == cluster]
         leaving = [step for step in removed if step.cluster == cluster]
-        if releases := _select_gateway_releases(own_steps, leaving):
+        releases = _select_gateway_releases(own_steps, leaving)
+        if releases:
             effects.append(_describe_removal(proposal, releases, own_steps, leaving, keeps_ledger=keeps_ledger))
     return effects
 
@@ -55,7 +56,8 @@ def _describe_removal(
     keeps_ledger: bool,
 ) -> Effect:
     """`steps` and `leaving` are those of the gateway's cluster."""
-    cluster, namespaces = gateway[0].cluster, {step.namespace for step in gateway}
+    cluster = gateway[0].cluster
+    namespaces = {step.namespace for step in gateway}
     emptied = {step.namespace for step in leaving if isinstance(step, NamespaceStep) and step.organization}
     if keeps_ledger and _has_address_in_ledger(proposal.network, steps):
         network = proposal.network.name
@@ -106,7 +108,8 @@ def list_foreign_routes(
 
     `emptied` are namespaces that are deleted in any case.
     """
-    cluster, releases = gateway[0].cluster, select_releases(steps)
+    cluster = gateway[0].cluster
+    releases = select_releases(steps)
     classes = {ref.name for step in gateway for ref in list_rendered(step, "IngressClass")}
 
     def list_foreign(kind: tuple[str, str]) -> list[str]:
@@ -131,7 +134,8 @@ def _uses_gateway(obj: KubeObject, ingress_classes: Collection[str]) -> bool:
 
 
 def _belongs_to(obj: KubeObject, releases: Iterable[ReleaseStep]) -> bool:
-    owner, ref = release_of(obj), obj.ref
+    owner = release_of(obj)
+    ref = obj.ref
     return any(owner == (step.namespace, step.release) or ref in list_rendered(step) for step in releases)
 
 
@@ -145,7 +149,8 @@ def _list_route_kinds(running: Running, gateway: Sequence[ReleaseStep]) -> list[
 
 def _find_defined_kind(running: Running, cluster: str, definition: ObjectRef) -> tuple[str, str] | None:
     """Return the API version and the kind of a definition. The stored version can be listed without a conversion webhook."""
-    if known_kind := find_kind(definition.name.partition(".")[0]):
+    known_kind = find_kind(definition.name.partition(".")[0])
+    if known_kind:
         return known_kind
     spec = running.view(cluster, definition).spec
     versions = [version for version in spec.parts("versions") if version.flag("served")]

@@ -58,7 +58,9 @@ def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step])
 
     An organization that the preset moves to another place is not included.
     """
-    running, network, steps = proposal.running, proposal.network, tuple(steps)
+    running = proposal.running
+    network = proposal.network
+    steps = tuple(steps)
     former_places = {each.name: (each.cluster, namespace_of(past.applied, each)) for each in past.applied.organizations}
     known_to_others = _find_known_to_others(proposal, steps)
     candidates = [
@@ -91,7 +93,8 @@ def find_bound_by_genesis(proposal: Proposal, past: PermanentFacts) -> frozenset
 
     A run names the organizations with keys only at its end, so a killed one has bound keys that no record knows.
     """
-    founding, first = past.founding, founder(past.founding)
+    founding = past.founding
+    first = founder(past.founding)
     unknown = {each.name for each in founding.organizations if each.managed} - past.created - {first.name}
     if past.is_complete or past.completed is not None or not unknown or not proposal.running.has_records:
         return frozenset()
@@ -218,8 +221,11 @@ def _describe_total_loss(proposal: Proposal, past: PermanentFacts, organization:
 def _describe_loss(
     proposal: Proposal, past: PermanentFacts, organization: Organization, subject: str, lack: str
 ) -> Effect:
-    record, cluster = platform(proposal.network.platform.type), proposal.running.clusters[organization.cluster]
-    name, rules, in_vault = organization.name, record.change_rules(), proposal.network.vault is not None
+    record = platform(proposal.network.platform.type)
+    cluster = proposal.running.clusters[organization.cluster]
+    name = organization.name
+    rules = record.change_rules()
+    in_vault = proposal.network.vault is not None
     consent = GENESIS if (_is_listed(past, name) or is_in_genesis(past, name)) and not in_vault else name
     is_dispensable = record.members_in_genesis and consent == GENESIS and name != founder(past.founding).name
     kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
@@ -251,7 +257,8 @@ def _list_lost_secrets(
     proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return the single keys that an organization has lost, or one loss if all its keys would be created again."""
-    namespace, losses = proposal.namespace_of(organization), []
+    namespace = proposal.namespace_of(organization)
+    losses = []
     for key in _find_missing_keys(proposal, organization, steps):
         if key.is_installed and find_mounted(namespace.cluster, namespace.pods, key.secret) is not None:
             continue  # the deployment creates it again
@@ -285,7 +292,8 @@ def _describe_replacement(
     past: PermanentFacts, organization: Organization, lost: Effect, key: _MissingKey, anew: str
 ) -> Effect:
     """`anew` is what gets new keys: the release, the organization, or the genesis."""
-    name, secret = organization.name, key.secret.ref.name
+    name = organization.name
+    secret = key.secret.ref.name
     outcome = f"recreates {anew} with new keys and empty volumes" if key.is_installed else f"gives {anew} new keys"
     is_rebuilt = key.is_installed and anew == key.release
     facts = {
@@ -382,11 +390,13 @@ def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Se
     An installed release does not create it again, because its Jobs are complete. A release that is gone would create
     another one. It may never have had keys, unless the last deployment has ended or a fingerprint proves them.
     """
-    running, namespace = proposal.running, proposal.namespace_of(organization)
+    running = proposal.running
+    namespace = proposal.namespace_of(organization)
     is_complete = running.has_inventory and not running.pending_checks
     known_secrets = None if is_complete else _recall_secrets(proposal, organization)
     record = platform(proposal.network.platform.type)
-    installed, secret_data = namespace.releases, read_secret_data(namespace.secrets)
+    installed = namespace.releases
+    secret_data = read_secret_data(namespace.secrets)
     missing_keys: dict[str, _MissingKey] = {}
 
     def is_missing(secret: str) -> bool:
@@ -441,7 +451,8 @@ def has_unfinished_jobs(running: Running, step: ReleaseStep, *, with_hooks: bool
 
 def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
     """Whether `step` is the deployed genesis release of a new network, and has ended without creating anything."""
-    network, first = proposal.network, founder(proposal.network)
+    network = proposal.network
+    first = founder(proposal.network)
     if proposal.former_state is not None or proposal.new_record is None or step.organization != first.name:
         return False
     is_genesis = any(each.role == "genesis" and each.name == step.release for each in releases(network, first))
@@ -461,7 +472,9 @@ def find_unrecorded(proposal: Proposal) -> frozenset[str]:
     Only its data shows that such a network was deployed: volumes with its fingerprint, or releases that need the keys.
     An absent organization may also be new, but no record says so.
     """
-    own, steps, has_records = proposal.own_organizations, proposal.plan.steps, proposal.running.has_records
+    own = proposal.own_organizations
+    steps = proposal.plan.steps
+    has_records = proposal.running.has_records
     absent = {
         org.name for org in select_each(lambda org: not has_keys(proposal.namespace_of(org), org.name, steps), own)
     }
@@ -511,7 +524,8 @@ def _list_claim_marks(proposal: Proposal, organization: Organization) -> list[fi
 
 def _is_needed(proposal: Proposal, organization: str) -> bool:
     """Whether releases of others are deployed that are only installed after those of an organization."""
-    running, steps = proposal.running, proposal.plan.steps
+    running = proposal.running
+    steps = proposal.plan.steps
     later_ids = add_dependent_ids(map_needs(steps), (step.id for step in steps if step.organization == organization))
     for step in select_releases(steps):
         is_of_others = step.organization not in {None, organization} and step.cluster in running.clusters

@@ -95,7 +95,8 @@ def _list_validators_behind(
 
 
 def _describe_sole_validator(proposal: Proposal, step: ReleaseStep, highest: ReleaseStep, height: int) -> Effect:
-    holder, backup_time = f"{highest.release} in cluster {highest.cluster}", _find_backup_time(proposal, step)
+    holder = f"{highest.release} in cluster {highest.cluster}"
+    backup_time = _find_backup_time(proposal, step)
     lack = f"has a volume from the backup of {backup_time}" if backup_time else "has no volume"
     subject = f"Validator {step.release} {lack}, but {holder} has the ledger up to block {height}."
     effect = _describe_new_ledger(proposal, step, subject, holder)
@@ -175,7 +176,8 @@ def _has_same_genesis(proposal: Proposal, validator: ReleaseStep, other_nodes: I
     """Whether the validator's namespace has the genesis of the other nodes. One that cannot be read counts as the same."""
     from bevel_tui.platforms.common.adoption_records import AdoptedNamespace
 
-    running, adoption = proposal.running, platform(proposal.network.platform.type).adoption()
+    running = proposal.running
+    adoption = platform(proposal.network.platform.type).adoption()
     if adoption is None:
         return False
 
@@ -183,7 +185,8 @@ def _has_same_genesis(proposal: Proposal, validator: ReleaseStep, other_nodes: I
         maps = {obj.name: obj.data for obj in map(KubeObject, running.list(cluster, "v1", "ConfigMap", namespace))}
         return adoption.shared(AdoptedNamespace(cluster=cluster, namespace=namespace, releases=(), config_maps=maps))
 
-    own_genesis, readable = find_genesis(validator.cluster, str(validator.namespace)), []
+    own_genesis = find_genesis(validator.cluster, str(validator.namespace))
+    readable = []
     for place in {(s.cluster, str(s.namespace)) for s in other_nodes if running.is_own(s)}:
         with contextlib.suppress(BevelError):
             readable.append(find_genesis(*place))

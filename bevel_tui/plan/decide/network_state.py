@@ -72,8 +72,10 @@ def _list_refused_genesis(proposal: Proposal) -> list[Effect]:
     """Return the use of a genesis that no node accepts. A deployment would wait for its nodes in vain."""
     if proposal.former_state is None:
         return []
-    running, founding = proposal.running, proposal.former_state.founding
-    first, record = founder(founding), platform(founding.platform.type)
+    running = proposal.running
+    founding = proposal.former_state.founding
+    first = founder(founding)
+    record = platform(founding.platform.type)
     if record.genesis_refusal is None or first.cluster not in running.clusters:
         return []
     namespace = namespace_of(founding, first)
@@ -105,7 +107,8 @@ def _describe_use(proposal: Proposal, organization: Organization) -> Effect:
 
 def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
     """Return the start of an organization's nodes with the data that its namespace contains."""
-    running, use = proposal.running, _describe_use(proposal, organization)
+    running = proposal.running
+    use = _describe_use(proposal, organization)
     claims = running.list_if_allowed(use.cluster, "v1", "PersistentVolumeClaim", use.namespace)
     effects = list(_list_unfinished_uses(running, use, claims))
     use = replace(use, consents=frozenset({organization.name, GENESIS}), name=organization.name)
@@ -121,10 +124,12 @@ def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
 
 def _list_unfinished_uses(running: Running, use: Effect, claims: Iterable[Object]) -> Iterator[Effect]:
     """Yield the use of volumes and nodes that an interrupted backup or restore has left."""
-    if unfinished := [claim.name for claim in map(KubeObject, claims) if UNFINISHED in claim.labels]:
+    unfinished = [claim.name for claim in map(KubeObject, claims) if UNFINISHED in claim.labels]
+    if unfinished:
         yield replace(use, action="use-unfinished", subject=", ".join(unfinished), facts=Fact.OTHER_CONTENT)
     sets = running.list_if_allowed(use.cluster, "apps/v1", "StatefulSet", use.namespace, labels=STOPPED)
-    if stopped := " ".join(f"statefulset/{node.name}" for node in map(Workload, sets) if node.replicas == 0):
+    stopped = " ".join(f"statefulset/{node.name}" for node in map(Workload, sets) if node.replicas == 0)
+    if stopped:
         command = f"{kubectl(running.clusters[use.cluster].context, use.namespace)} scale --replicas=1 {stopped}"
         yield replace(use, action="use-unfinished", subject=stopped, words={"command": command})
 
@@ -144,10 +149,12 @@ def find_other_owner(proposal: Proposal, organization: Organization) -> str:
     The fingerprints on the data name its network. Without them, the label of the namespace names the network that created
     it. Networks can share a namespace, and users can create it, so the founding records decide among several.
     """
-    network, manifest = proposal.network.name, proposal.namespace_of(organization).manifest
+    network = proposal.network.name
+    manifest = proposal.namespace_of(organization).manifest
     if manifest is None or organization.state != "new":
         return ""
-    if marked_networks := _find_marked_networks(proposal, organization):
+    marked_networks = _find_marked_networks(proposal, organization)
+    if marked_networks:
         return "" if network in marked_networks else min(marked_networks)
     if is_ours(manifest, network):
         return ""
@@ -174,7 +181,8 @@ def _choose_owner(proposal: Proposal, organization: Organization, creator: str) 
 
 def _find_marked_networks(proposal: Proposal, organization: Organization) -> set[str]:
     """Return the networks in the fingerprints of the keys and claims that an organization would use."""
-    running, namespace = proposal.running, proposal.namespace_of(organization)
+    running = proposal.running
+    namespace = proposal.namespace_of(organization)
     claims = running.list_if_allowed(namespace.cluster, "v1", "PersistentVolumeClaim", namespace.name)
     data_objects = map(KubeObject, (*namespace.secrets, *claims))
     networks = {obj.ref: network for obj in data_objects if (network := fingerprints.read_mark(obj)[0])}

@@ -29,7 +29,8 @@ def judge_node_ports(proposal: Proposal) -> Proposal:
         refuse_taken_node_ports(step, services)
         gateway = KubeService(next((each for each in services if _is_gateway(step, each)), None))
         open_ports = _read_node_ports(gateway).items() if gateway.type == "NodePort" else ()
-        if added := dict(step.node_ports.items() - open_ports):
+        added = dict(step.node_ports.items() - open_ports)
+        if added:
             nodes = proposal.running.list_if_allowed(step.cluster, "v1", "Node")
             pods = proposal.running.list_if_allowed(step.cluster, "v1", "Pod", step.service.namespace)
             text = describe_forwarding(replace(step, node_ports=added), list_machines(step, gateway, nodes, pods))
@@ -91,7 +92,8 @@ def compare_shared_gateways(steps: Sequence[Step], shared: OtherNetworks, networ
     Raises BevelError(GATEWAY_SHARED).
     """
     for own in _select_gateways(steps):
-        if (release := _find_release(steps, own)) is None:
+        release = _find_release(steps, own)
+        if release is None:
             continue
         owner = shared.owner(release, network)
         for neighbour in shared.neighbours.get(own.cluster, ()):

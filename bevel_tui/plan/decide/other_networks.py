@@ -21,11 +21,15 @@ from bevel_tui.records.steps import Step
 
 def find_other_networks(running: Running, planner: Planner) -> OtherNetworks:
     """Return the other networks in the connected clusters. Raises as `Running` does."""
-    neighbours, stopped, storage_classes = {}, {}, {}
+    neighbours = {}
+    stopped = {}
+    storage_classes = {}
     for cluster, networks in pair_each(lambda cluster: _list_neighbours(running, cluster, planner), running.clusters):
-        if active := tuple(each for each in networks if not each.is_stopped):
+        active = tuple(each for each in networks if not each.is_stopped)
+        if active:
             neighbours[cluster] = active
-        if resting := tuple(each for each in networks if each.is_stopped):
+        resting = tuple(each for each in networks if each.is_stopped)
+        if resting:
             stopped[cluster] = resting
         for storage_class in map(KubeObject, running.list_if_allowed(cluster, "storage.k8s.io/v1", "StorageClass")):
             storage_classes[cluster, storage_class.name] = release_of(storage_class)

@@ -100,7 +100,9 @@ def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ())
 
 
 def _compare_homes(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> str:
-    site, rival, witness = outsider.site, outsider.rival, outsider.witness or outsider.site
+    site = outsider.site
+    rival = outsider.rival
+    witness = outsider.witness or outsider.site
     if outsider.standing is Standing.NAMESAKE:
         return f"the records in context {site.context} and those in the preset's other clusters don't list each other"
     if outsider.standing is Standing.DROPPED:
@@ -128,7 +130,8 @@ def list_outsider_uses(running: Running, accepted: Iterable[Standing] = ()) -> l
 
 def list_misplacements(proposal: Proposal) -> list[Effect]:
     """Return the use of the copies and former members that the command may not adopt."""
-    command, running = proposal.command, proposal.running
+    command = proposal.command
+    running = proposal.running
     if not command.goal.uses_data or command.close:
         return list_outsider_uses(running)
     disputed = running.placement.select(Standing.DISPUTED)
@@ -178,7 +181,8 @@ def write_stop_command(site: NetworkSite, nodes: Mapping[str, Sequence[str]]) ->
 
 
 def _describe_twins(running: Running, cluster: str, predecessor: Predecessor) -> Effect:
-    old, context = predecessor.site, running.clusters[cluster].context
+    old = predecessor.site
+    context = running.clusters[cluster].context
     remedy = f"To move the cluster, stop the old nodes first: {write_stop_command(old, predecessor.nodes)}"
     problem = f"Cluster {cluster} of network {running.network} is still running in context {quoted(old.context)}."
     return Effect(

@@ -233,5 +233,6 @@ class Proposal:
 
     def enforce(self) -> None:
         """Raises BevelError if the command is refused."""
-        if (error := self.error) is not None:
+        error = self.error
+        if error is not None:
             raise error

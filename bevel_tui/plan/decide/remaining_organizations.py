@@ -44,7 +44,8 @@ class Presence(NamedTuple):
 
 def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Effect]:
     """Return the change that only some organizations would make, although it needs all. `removed` are the run's removals."""
-    left_alone, others = proposal.command.left_alone, proposal.other_names
+    left_alone = proposal.command.left_alone
+    others = proposal.other_names
     if not others or any(effect.kind in {"found", "never"} for effect in proposal.effects):
         return []
     change = "" if proposal.new_record is None else proposal.new_record.describe_joint_change()
@@ -61,7 +62,8 @@ def list_lasting_stops(proposal: Proposal) -> list[Effect]:
         return []
     nodes = set(list_ledger_nodes(past.applied))
     running = _select_running(nodes, _find_presences(proposal, past, past.created.intersection(proposal.other_names)))
-    if not (services := _list_stopping_services(past, nodes, running)):
+    services = _list_stopping_services(past, nodes, running)
+    if not services:
         return []
     stopped = join_names(sorted({node.organization for node in nodes - running}))
     sentence = f"{join_names(services)} would stay stopped, because this run does not start the nodes of {stopped}"

@@ -30,9 +30,11 @@ def _list_parts(proposal: Proposal, cluster: str) -> Iterator[str]:
     permit = proposal.permit
     steps = [step for step in proposal.removed if cluster_of(step) == cluster and permit.allows("uninstall", step.id)]
     releases = select_releases(steps)
-    if operators := dict.fromkeys(step.organization for step in releases if step.organization):
+    operators = dict.fromkeys(step.organization for step in releases if step.organization)
+    if operators:
         yield f"the nodes of {join_names(operators)}"
-    if owners := _list_data_owners(proposal, cluster, steps):
+    owners = _list_data_owners(proposal, cluster, steps)
+    if owners:
         yield f"the ledger data and keys of {join_names(owners)}"
     shared = [step for step in releases if not step.organization]
     if any(step.origin == "gateways" and step.id != external_dns_id(cluster) for step in shared):

@@ -46,11 +46,13 @@ def select_present(proposal: Proposal, steps: Sequence[Step], *, purge: bool) ->
 
 
 def _is_present(proposal: Proposal, step: Step, *, purge: bool) -> bool:
-    running, cluster = proposal.running, cluster_of(step)
+    running = proposal.running
+    cluster = cluster_of(step)
     if cluster not in running.clusters:
         return False
     if isinstance(step, ReleaseStep):
-        return bool(revisions := running.revisions(step)) and is_removable(proposal, step, revisions)
+        revisions = running.revisions(step)
+        return bool(revisions) and is_removable(proposal, step, revisions)
     if isinstance(step, DnsStep):
         return running.answer(HasDnsRecords(step.id, step, find_gateway(proposal.all_steps, cluster), proposal.network))
     if not purge and (isinstance(step, NamespaceStep) or is_kept_with_data(step)):
@@ -64,7 +66,8 @@ def is_removable(proposal: Proposal, step: ReleaseStep, revisions: Sequence[Reco
     """Whether bevel-tui installed the release with these revisions, or manages it after `adopt`."""
     place = locate_release(step)
     former = [other for other in select_releases(proposal.former_steps) if locate_release(other) == place]
-    newest, owner = revisions[-1], proposal.shared.owner(step, proposal.running.network)
+    newest = revisions[-1]
+    owner = proposal.shared.owner(step, proposal.running.network)
     if step.origin == "ledger":
         return newest.network == owner or any(each.decided is not None for each in (step, *former))
     # another program may have installed a gateway that bevel-tui upgraded later; versions before 0.2 set no label
@@ -89,7 +92,9 @@ def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Eff
 
 def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
     """Return what `destroy` cannot undo. `present` are the steps whose objects exist."""
-    steps, clusters, purge = proposal.all_steps, proposal.running.clusters, proposal.command.purge
+    steps = proposal.all_steps
+    clusters = proposal.running.clusters
+    purge = proposal.command.purge
     shared_parts = apply_to_each(lambda cluster: _describe_shared_parts(proposal, cluster, steps), clusters)
     effects = [effect for effect in shared_parts if effect is not None]
     unshared = [step for step in present if not any(step.id in effect.steps for effect in effects)]
@@ -162,7 +167,8 @@ def _list_kept_data(
     """Return what the deletion of an organization's namespace takes with it, apart from the data of installed releases."""
     if namespace.organization is None:
         return []
-    running, place = proposal.running, (namespace.cluster, namespace.namespace)
+    running = proposal.running
+    place = (namespace.cluster, namespace.namespace)
     inside = [step for step in select_releases(proposal.removals.steps) if (step.cluster, step.namespace) == place]
     other_claims = {claim.ref for claim in map(KubeObject, running.namespace(*place).claims)}
     for step in inside:

@@ -21,11 +21,13 @@ _TYPES_WITHOUT_GROUP = ("hostPath", "nfs")
 
 def warn_of_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
     """Yield a notice for each cluster with volumes that a node cannot write when it stops running as root."""
-    former_state, network = proposal.former_state, proposal.network
+    former_state = proposal.former_state
+    network = proposal.network
     if former_state is None or has_restricted_pods(former_state.applied) or not has_restricted_pods(network):
         return
     for name in proposal.running.clusters:
-        if folders := _list_folders(proposal, name):
+        folders = _list_folders(proposal, name)
+        if folders:
             text = (
                 f"The nodes in cluster {name} will stop running as root, but Kubernetes does not give them the files in "
                 f"{', '.join(folders)}. When a node fails with 'permission denied', run `chown -R 1000:1000` on its folder."

@@ -282,7 +282,8 @@ def describe_ignored_annotations(steps: Iterable[Step], shared: OtherNetworks, n
         owner = shared.owner(step, network)
         installed = _find_other_releases(step, shared).get(owner, step)
         differences = _find_annotations(step.values) ^ _find_annotations(installed.values)
-        if names := sorted({name for name, _ in differences}.difference(ANNOTATIONS, [_RANGES_ANNOTATION])):
+        names = sorted({name for name, _ in differences}.difference(ANNOTATIONS, [_RANGES_ANNOTATION]))
+        if names:
             warnings.append(
                 f"The gateway in cluster {step.cluster} has the annotations of network {owner}, which installed it. They differ "
                 f"from this network's in: {', '.join(names)}. Set the same `clusters[].gateway_annotations` in both presets."
@@ -303,9 +304,11 @@ def find_source_ranges(values: object) -> tuple[str, ...]:
     """Return the allowed sources in the values of a gateway. The Service's field overrides its annotation."""
     if not isinstance(values, Mapping):
         return ()
-    if ranges := values.get("loadBalancerSourceRanges"):
+    ranges = values.get("loadBalancerSourceRanges")
+    if ranges:
         return tuple(ranges)
-    if isinstance(text := values.get(_RANGES_ANNOTATION), str):
+    text = values.get(_RANGES_ANNOTATION)
+    if isinstance(text, str):
         with contextlib.suppress(ValueError):  # Kubernetes refuses such a Service
             return tuple(str(ip_network(part.strip(), strict=False)) for part in text.split(","))
     return next(filter(None, map(find_source_ranges, values.values())), ())
@@ -348,7 +351,8 @@ def _list_ledger_releases(steps: Iterable[Step]) -> set[tuple[str | None, str]]:
 
 
 def _find_conflicts(own_steps: Iterable[Step], neighbour: Neighbour) -> list[str]:
-    own_releases, name = select_releases(own_steps), neighbour.network
+    own_releases = select_releases(own_steps)
+    name = neighbour.network
     if not neighbour.readable and any(step.origin == "gateways" for step in own_releases):
         return [f"the inventory of network {name} cannot be read, so its gateway cannot be shared"]
     conflicts: list[str] = []

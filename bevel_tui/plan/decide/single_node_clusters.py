@@ -61,14 +61,16 @@ def _find_fixed_node(proposal: Proposal, cluster: str) -> KubeObject | None:
 
 
 def _lacks_room(node: KubeObject, plan: Plan, cluster: str) -> bool:
-    needs, room = footprint(plan).get(cluster), node.status.mapping("allocatable")
+    needs = footprint(plan).get(cluster)
+    room = node.status.mapping("allocatable")
     requests = {} if needs is None else {"cpu": needs.millicores / 1000, "memory": needs.memory}
     return any(amount > _USABLE * (number(room.get(name)) or float("inf")) for name, amount in requests.items())
 
 
 def lift_budgets(proposal: Proposal) -> Proposal:
     """Return the proposal in which the default disruption budgets of single nodes permit all evictions."""
-    network, steps = proposal.network, proposal.plan.steps
+    network = proposal.network
+    steps = proposal.plan.steps
     budgets = [
         (step, chart)
         for step, chart in product(select_releases(steps), (policy_chart, ambassador))

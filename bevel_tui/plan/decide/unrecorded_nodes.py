@@ -46,7 +46,8 @@ def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
 
 
 def _list_marked_claims(proposal: Proposal, cluster: str) -> list[KubeObject]:
-    running, kind = proposal.running, "PersistentVolumeClaim"
+    running = proposal.running
+    kind = "PersistentVolumeClaim"
     try:
         claims = list(running.list(cluster, "v1", kind))
     except Forbidden:

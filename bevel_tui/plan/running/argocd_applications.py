@@ -17,7 +17,8 @@ from bevel_tui.plan.running.running_values import RevisionValues, merge_values, 
 from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 
-API, KIND = "argoproj.io/v1alpha1", "Application"
+API = "argoproj.io/v1alpha1"
+KIND = "Application"
 #: how an Application calls the cluster that Argo CD itself runs in
 IN_CLUSTER = frozenset({"https://kubernetes.default.svc", "in-cluster"})
 
@@ -62,7 +63,8 @@ def values_files(application: Object) -> tuple[str, ...]:
 
 def _list_sources(application: KubeObject) -> tuple[JsonView, ...]:
     """With the source hydrator, the chart is in the "dry" source. [argo-cd: docs/user-guide/source-hydrator.md]"""
-    if dry_source := application.spec.part("sourceHydrator", "drySource"):
+    dry_source = application.spec.part("sourceHydrator", "drySource")
+    if dry_source:
         return (dry_source,)
     return application.spec.parts("sources") or (application.spec.part("source"),)
 
@@ -75,7 +77,8 @@ def _read_values(helm: JsonView) -> dict[str, object]:
         document = None
     values = dict(document) if isinstance(document, Mapping) else {}
     for parameter in helm.parts("parameters"):
-        name, text = parameter.text("name"), parameter.text("value")
+        name = parameter.text("name")
+        text = parameter.text("value")
         if "[" not in name:  # no value that is read here is in a list
             value = text if parameter.flag("forceString") else _parse_parameter(text)
             values = merge_values(values, nest_value(name, value))

@@ -35,7 +35,8 @@ Fingerprint = Mapping[str, str]
 
 def take_fingerprint(objects: Iterable[Object], steps: Iterable[Step], genesis: Collection[str]) -> Fingerprint:
     """Return the fingerprint of an organization's objects. `steps` are its steps, `genesis` the names of ConfigMaps."""
-    views, steps = tuple(map(KubeObject, objects)), tuple(steps)
+    views = tuple(map(KubeObject, objects))
+    steps = tuple(steps)
     sources = {f"ConfigMap/{name}" for name in genesis}.union(*map(_list_key_sources, steps))
     keys = {
         entry: digest for entry, digest in _hash_entries(views).items() if sources & {entry, entry.rpartition("/")[0]}

@@ -39,7 +39,8 @@ def find_ledger_lists(running: Running, past: PermanentFacts, former_plan: Plan)
 
 def find_node_keys(running: Running, network: Network, organization: Organization) -> dict[tuple[str, str], str]:
     """Return the key of each node by (organization, release), from the list of Secrets that a deployment reads anyway."""
-    module, namespace = platform(network.platform.type).members(), namespace_of(network, organization)
+    module = platform(network.platform.type).members()
+    namespace = namespace_of(network, organization)
     if module is None or "member_reader" not in platform(network.platform.type).modules:
         return {}
     if not organization.managed or organization.cluster not in running.clusters:

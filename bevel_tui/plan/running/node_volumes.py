@@ -33,7 +33,8 @@ def list_volumes(running: Running, steps: Iterable[Step]) -> list[NodeVolume]:
 
 
 def _list_volumes_of(running: Running, step: ReleaseStep) -> list[NodeVolume]:
-    namespace, volumes = running.namespace(step.cluster, step.namespace), []
+    namespace = running.namespace(step.cluster, step.namespace)
+    volumes = []
     with contextlib.suppress(Forbidden):  # the review of permissions reports all that the user lacks
         for workload in list_rendered(step, "StatefulSet"):
             for claim in map(KubeObject, namespace.claims):

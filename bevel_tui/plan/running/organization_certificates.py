@@ -64,7 +64,8 @@ class OrganizationCertificates:
         return self._report(state, name, "ca", read_expiry(self.known.ca), text)
 
     def _report(self, state: State, name: str, role: str, ends: float, text: str) -> Renewal:
-        cluster, organization = self.organization.cluster, self.organization.name
+        cluster = self.organization.cluster
+        organization = self.organization.name
         return Renewal(
             state=state, cluster=cluster, organization=organization, name=name, role=role, ends=ends, text=text
         )

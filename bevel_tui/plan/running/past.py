@@ -58,7 +58,8 @@ def _read_past(
     network: Network, applied: Network | None, histories: list[stored_records.StoredHistory], running: Running
 ) -> Past | None:
     """Take the best source that exists: a founding record, an inventory, a bundle, or the releases of another program."""
-    if founding := stored_records.select_founding(histories):
+    founding = stored_records.select_founding(histories)
+    if founding:
         try:
             # All clusters get the same data before any change. After an interruption, some have an older version. The
             # missing parts are then determined again, with the same result.
@@ -78,7 +79,8 @@ def correct_by_nodes(past: Past, running: Running) -> Past:
     own = [each for each in network.organizations if each.state == "new" and each.cluster in running.clusters]
 
     def list_objects(organization: Organization) -> tuple[Object, ...] | None:
-        cluster, namespace = organization.cluster, namespace_of(network, organization)
+        cluster = organization.cluster
+        namespace = namespace_of(network, organization)
         genesis = ObjectRef("v1", "ConfigMap", f"{network.platform.type}-genesis", namespace)
         try:
             objects = running.list(cluster, "apps/v1", "StatefulSet", namespace)
@@ -232,7 +234,8 @@ def _presume_adopted(network: Network, running: Running) -> Past | None:
         return None
     founding = network.model_copy(update={"organizations": existing})
     connected = [organization for organization in existing if organization.cluster in running.clusters]
-    if missing := collect_each(lambda organization: _list_missing_nodes(founding, organization, running), connected):
+    missing = collect_each(lambda organization: _list_missing_nodes(founding, organization, running), connected)
+    if missing:
         raise BevelError(
             Code.PRESET_INVALID,
             f"bevel-tui does not manage network {network.name} yet, and the preset has more nodes than the running "
@@ -244,7 +247,8 @@ def _presume_adopted(network: Network, running: Running) -> Past | None:
 
 
 def _list_missing_nodes(founding: Network, organization: Organization, running: Running) -> list[str]:
-    namespace, names = namespace_of(founding, organization), platform(founding.platform.type).names()
+    namespace = namespace_of(founding, organization)
+    names = platform(founding.platform.type).names()
     installed = running.namespace(organization.cluster, namespace).releases
     absent = [r for r in releases(founding, organization) if r.role in _KNOWN_BY_ALL and r.name not in installed]
     # Argo CD applies releases without Helm's records

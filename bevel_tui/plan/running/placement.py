@@ -343,7 +343,8 @@ def _group_sites(sites: Sequence[NetworkSite]) -> list[SiteGroup]:
 
 
 def _is_linked(outsider: SiteStanding, members: Iterable[NetworkSite]) -> bool:
-    site, rival_uid = outsider.site, outsider.rival.uid if outsider.rival else None
+    site = outsider.site
+    rival_uid = outsider.rival.uid if outsider.rival else None
     return any(site.lists(member) or member.identity == rival_uid or site.has_ledger_of(member) for member in members)
 
 

@@ -35,7 +35,8 @@ OWED = "bevel-tui.dev/owed"
 
 
 #: its text: only these checks are pending, or also the transaction at the end of a network's first deployment
-MATRIX, TRANSACTION = "matrix", "transaction"
+MATRIX = "matrix"
+TRANSACTION = "transaction"
 
 
 def inventory_ref(network: str) -> ObjectRef:
@@ -121,7 +122,8 @@ def recall_network(name: str, histories: Collection[StoredHistory]) -> Network:
 
     If only founding records are left, it is the first preset, with the organizations that joined later in its clusters.
     """
-    if text := select_inventory(histories).get(NETWORK_KEY):
+    text = select_inventory(histories).get(NETWORK_KEY)
+    if text:
         return parse_inventory(name, text)
     try:
         past = parse_founding(select_founding(histories))
@@ -231,7 +233,8 @@ def describe_unreadable(name: str, error: Exception) -> BevelError:
 
 def make_history(applied: Object | None, founding: Object | None) -> StoredHistory:
     """Return the data of an inventory and of a founding record. Either may be missing."""
-    applied, founding = KubeObject(applied), KubeObject(founding)
+    applied = KubeObject(applied)
+    founding = KubeObject(founding)
     backups = read_backup_time(applied), read_backup_time(founding)
     successor = cluster_identities.read_successor({**applied.annotations, **founding.annotations})
     written = max((entry.text("time") for entry in founding.meta.parts("managedFields")), default="")

@@ -66,7 +66,8 @@ def find_users(org: OrganizationCertificates) -> dict[str, EnrolledIdentity]:
 def list_unfinished(org: OrganizationCertificates, record: RevocationRecord) -> set[str]:
     """The users who need no further consent: a run has begun to revoke them, or their Secrets have a revoked certificate.
     These have returned to the preset, or come from an older backup."""
-    wanted, revoked = org.own.list_users(org.organization), record.serials
+    wanted = org.own.list_users(org.organization)
+    revoked = record.serials
     return {
         name
         for name, user in find_users(org).items()
@@ -76,7 +77,8 @@ def list_unfinished(org: OrganizationCertificates, record: RevocationRecord) -> 
 
 def list_deviations(org: OrganizationCertificates) -> dict[str, str]:
     """The users whose certificates the preset does not describe, each with the difference."""
-    wanted, deviations = org.own.list_users(org.organization), {}
+    wanted = org.own.list_users(org.organization)
+    deviations = {}
     for name, user in find_users(org).items():
         if user.state == REVOKED:
             continue

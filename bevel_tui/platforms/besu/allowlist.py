@@ -14,7 +14,8 @@ from bevel_tui.platforms.common.versions.version_facts import list_images
 from bevel_tui.records.objects import MutableObject
 
 #: the names of the patch and of its container
-PEER_FILTER, CONTAINER = "besu-peer-filter", "peer-filter"
+PEER_FILTER = "besu-peer-filter"
+CONTAINER = "peer-filter"
 #: Besu checks at its start that its port is free on all addresses, so it cannot share the filter's
 NODE_PORT = 30304
 #: the lines of config.toml that leave the pod's p2p port to the filter

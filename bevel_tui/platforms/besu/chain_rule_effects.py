@@ -22,7 +22,8 @@ from bevel_tui.records.effects import GENESIS, Effect, Fact, Kind, format_value,
 from bevel_tui.records.network import Network
 
 #: `Effect.code` of a change that the chain follows, and of one that it cannot
-RULE_CHANGES, RULE_IS_FIXED = "rule-changes", "rule-is-fixed"
+RULE_CHANGES = "rule-changes"
+RULE_IS_FIXED = "rule-is-fixed"
 #: a block moves the gas limit by at most this part of it
 _GAS_STEP = 1 / 1024
 _ADOPTED = "bevel-tui does not change the pods and the genesis of an adopted organization"
@@ -30,7 +31,8 @@ _ADOPTED = "bevel-tui does not change the pods and the genesis of an adopted org
 
 def list_rule_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """One effect for each rule that changes, and one for a version that cannot read the earlier changes."""
-    if time := read_history(past).forgotten_change:
+    time = read_history(past).forgotten_change
+    if time:
         yield _describe_forgotten_change(wanted, time)
         return
     yield from _list_timed_effects(past, wanted)
@@ -54,14 +56,16 @@ def _make_effect(setting: str, old: object, new: object, kind: Kind, reason: str
 
 
 def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    change, old = plan_change(past, wanted), read_rules(past)
+    change = plan_change(past, wanted)
+    old = read_rules(past)
     if change is None:
         return
     obstacle = _find_obstacle(past, wanted, old, change.rules)
     minutes = math.ceil(estimate_delay(versions.read_settings(past.founding), read_history(past).changes, change) / 60)
     start = f"the running chain changes about {minutes} minutes after the deployment begins"
     for setting in TIMED_SETTINGS:
-        old_value, new_value = getattr(old, setting), getattr(change.rules, setting)
+        old_value = getattr(old, setting)
+        new_value = getattr(change.rules, setting)
         if old_value == new_value:
             continue
         if obstacle:
@@ -76,8 +80,10 @@ def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effec
 
 def _find_obstacle(past: PermanentFacts, wanted: Network, old: ChainRules, new: ChainRules) -> str:
     """The reason why the running chain cannot get these rules. Empty if it can."""
-    besu, ledger = versions.read_settings(wanted), read_history(past)
-    if obstacle := _find_foreign_nodes(wanted):
+    besu = versions.read_settings(wanted)
+    ledger = read_history(past)
+    obstacle = _find_foreign_nodes(wanted)
+    if obstacle:
         return obstacle
     if _has_unfinished_change(ledger):
         return "the previous change of the rules has not finished; to keep the ledger, first deploy its preset again"
@@ -105,7 +111,8 @@ def _find_foreign_nodes(network: Network) -> str:
     """The reason why this run cannot give a change to all nodes. Empty if it can."""
     if any(organization.state == "existing" for organization in network.organizations):
         return _ADOPTED
-    if others := [organization.name for organization in network.organizations if not organization.managed]:
+    others = [organization.name for organization in network.organizations if not organization.managed]
+    if others:
         return (
             f"all nodes must receive the change before it takes effect, and this run cannot confirm that for {', '.join(others)}. "
             "A node without it would leave the chain. One operator must deploy it with access to all clusters"
@@ -133,8 +140,10 @@ def _can_run(version: Version | None, consensus: str, old: ChainRules, new: Chai
 
 def _find_unfit_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """An earlier version would read a time as a block number, and reject the chain's blocks."""
-    old, new = versions.read_settings(past.deployed), versions.read_settings(wanted)
-    version, changes = versions.read_version(wanted), read_history(past).changes
+    old = versions.read_settings(past.deployed)
+    new = versions.read_settings(wanted)
+    version = versions.read_version(wanted)
+    changes = read_history(past).changes
     if old.version == new.version or version is None:
         return
     rules = [ChainRules.of(versions.read_settings(past.founding)), *(change.rules for change in changes)]
@@ -144,7 +153,8 @@ def _find_unfit_version(past: PermanentFacts, wanted: Network) -> Iterator[Effec
 
 
 def _list_gas_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    old, besu = versions.read_settings(past.deployed).gas_limit, versions.read_settings(wanted)
+    old = versions.read_settings(past.deployed).gas_limit
+    besu = versions.read_settings(wanted)
     if old == besu.gas_limit:
         return
     if any(organization.state == "existing" for organization in wanted.organizations):

@@ -24,14 +24,17 @@ from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 #: The settings that all nodes must change at one block. The gas limit follows the proposers' target instead.
 TIMED_SETTINGS = ("block_period", "empty_block_period", "evm_version")
 #: the release of the Job that waits for a change, and the entry of the Secret that confirms it
-CONFIRMATION, CONFIRMED_KEY = "confirm-rules", "confirmed"
+CONFIRMATION = "confirm-rules"
+CONFIRMED_KEY = "confirmed"
 #: where a node mounts that Secret
 CONFIRMATION_FOLDER = "/etc/chain-rules"
 
 #: Seconds before a change at which a node gives it up without a confirmation, and after which nobody confirms it. A kubelet
 #: needs up to 90 seconds to show a new Secret to a pod.
-_WITHDRAWAL_LEAD, _CONFIRMATION_LEAD = 30, 150
-_SECONDS_PER_NODE, _SPARE_SECONDS = 90, 300
+_WITHDRAWAL_LEAD = 30
+_CONFIRMATION_LEAD = 150
+_SECONDS_PER_NODE = 90
+_SPARE_SECONDS = 300
 
 #: ``proposed``: nodes may have it. ``confirmed``: it takes effect. ``reached``: a run has seen blocks that follow it
 State = Literal["proposed", "confirmed", "reached"]

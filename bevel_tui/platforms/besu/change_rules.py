@@ -35,7 +35,8 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     yield from _find_size_limit(past, wanted)
     if wanted.gateway.type == "none":
         yield from refuse_other_names(past.deployed, wanted, "the enodes of the running nodes contain these names")
-    old_tag, new_tag = read_settings(past.deployed).version, read_settings(wanted).version
+    old_tag = read_settings(past.deployed).version
+    new_tag = read_settings(wanted).version
     # a version that no node starts with is refused by the rules for all Ethereum ledgers
     if old_tag != new_tag and find_refusal(wanted) is None and (reason := _find_version_obstacle(past, wanted)):
         yield Effect("platform.version", old_tag, new_tag, "never", "", reason)
@@ -63,7 +64,8 @@ def _find_size_limit(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
 
 
 def _find_other_accounts(founding: Besu, wanted: Besu) -> Iterator[Effect]:
-    old_text, new_text = _describe_accounts(founding), _describe_accounts(wanted)
+    old_text = _describe_accounts(founding)
+    new_text = _describe_accounts(wanted)
     if old_text != new_text:
         yield Effect("platform.accounts", old_text, new_text, "found", GENESIS, "the genesis contains this setting")
 
@@ -75,7 +77,8 @@ def _describe_accounts(besu: Besu) -> str:
 def _find_stopped_leavers(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """A vote needs blocks, and the address of the validator that leaves, which only its release tells."""
     absent = [leaver for leaver in read_history(past).absent_leavers if not has_left(past, leaver.release)]
-    if stall := _find_stalled_vote(past, absent):
+    stall = _find_stalled_vote(past, absent)
+    if stall:
         yield stall
         return
     staying = {organization.name for organization in wanted.organizations}
@@ -113,7 +116,8 @@ def _find_version_obstacle(past: PermanentFacts, wanted: Network) -> str | None:
     new = read_version(wanted)
     if not started or new is None:
         return None
-    founded, old = started[0], started[-1]
+    founded = started[0]
+    old = started[-1]
     if has_change(founded, "bonsai_default") and not has_change(new, "bonsai_default"):
         return (
             "the nodes store their data in the Bonsai format, but this version expects Forest, so they would not start. "

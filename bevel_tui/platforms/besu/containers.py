@@ -21,7 +21,8 @@ from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.records.steps import ReleaseStep
 
 #: names of patches
-OWN_KEY_TOOL, UNREADY_ADDRESSES = "besu-own-key-tool", "besu-unready-addresses"
+OWN_KEY_TOOL = "besu-own-key-tool"
+UNREADY_ADDRESSES = "besu-unready-addresses"
 
 #: Besu's /readiness needs peers, which the first node lacks, and which a node needs ready Services to find
 _READINESS = {

@@ -57,7 +57,8 @@ LIVENESS = {**_IS_ALIVE, "initialDelaySeconds": 180, "periodSeconds": 30, "failu
 
 #: Seconds for which a deleted pod keeps working. A budget lets the next node go when the last one is ready, which is before it
 #: has peers and blocks. The proxy stops earlier, so that the node passes on the transactions that it has taken.
-_NODE_DELAY, _PROXY_DELAY = 15, 10
+_NODE_DELAY = 15
+_PROXY_DELAY = 10
 
 
 def _mount_one_key(volume: str, folder: str, key: str) -> ContainerChange:

@@ -102,10 +102,12 @@ def _genesis_script(chart: Chart) -> list[str]:
 
 
 def _make_node(chart: Chart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     name = whole_name("besu-node", release)
     privacy = chart.on("tessera.enabled")
-    service, node_set = ethereum.service(chart, name), _node_set(chart, name, privacy)
+    service = ethereum.service(chart, name)
+    node_set = _node_set(chart, name, privacy)
     if UNREADY_ADDRESSES in chart.step.patches:
         service["spec"]["publishNotReadyAddresses"] = True
     if allowlist.PEER_FILTER in chart.step.patches:

@@ -22,7 +22,8 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, Step
 
 #: the chart's folder with one file for each address, and the beginning of the variables that give them to the Job
-ADDRESS_FOLDER, ADDRESS_VARIABLE = "files/validators", "OTHER_VALIDATOR_"
+ADDRESS_FOLDER = "files/validators"
+ADDRESS_VARIABLE = "OTHER_VALIDATOR_"
 
 
 def can_found_together(network: Network) -> bool:
@@ -47,7 +48,8 @@ def add_founding_validators(network: Network, steps: Sequence[Step]) -> list[Ste
     for organization, release in names_and_ports.nodes(network):
         if organization is first or release.role != "validator":
             continue
-        node, name = release.name, full_name("besu-node", release.name)
+        node = release.name
+        name = full_name("besu-node", release.name)
         node_keys = replace(plan_keys(network, organization, node, f"{name}-keys"), is_for_genesis=True)
         config_map = ObjectRef("v1", "ConfigMap", f"{name}-address", node_keys.namespace)
         copy = replace(_plan_handoff(node_keys, f"address-of-{node}", organization), target_object=config_map)

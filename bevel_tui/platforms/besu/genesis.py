@@ -6,7 +6,8 @@ from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.consensus_limits import REQUEST_TIMEOUT
 
 #: the name of the patch, and the value that it reads
-GENESIS_ADDITIONS, ADDITIONS_VALUE = "besu-genesis-additions", "rawGenesisConfig.additions"
+GENESIS_ADDITIONS = "besu-genesis-additions"
+ADDITIONS_VALUE = "rawGenesisConfig.additions"
 
 _WEI_PER_ETHER = 10**18
 #: seconds that a round of QBFT gets at least

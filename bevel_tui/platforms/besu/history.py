@@ -30,9 +30,11 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, Object, Workload
 from bevel_tui.records.steps import ObjectRef
 
-_CHANGES_KEY, _GAS_TARGET_KEY = "rule-changes.json", "gas-target"
+_CHANGES_KEY = "rule-changes.json"
+_GAS_TARGET_KEY = "gas-target"
 #: Earlier versions would undo changes that they do not know. They read this entry as a number, so the remark stops them
-_COUNT_KEY, _REMARK = "validators", "; this version of bevel-tui would undo the changes of the chain's rules"
+_COUNT_KEY = "validators"
+_REMARK = "; this version of bevel-tui would undo the changes of the chain's rules"
 #: seconds by which a Job's clock may be behind that of this machine, with the time for its request
 _CLOCK_TOLERANCE = 60
 
@@ -72,7 +74,8 @@ def read_rules(past: PermanentFacts) -> ChainRules:
 
 def plan_change(past: PermanentFacts, network: Network) -> RuleChange | None:
     """The change that gives the chain the rules of `network`. None if it has them."""
-    ledger, rules = read_history(past), ChainRules.of(read_settings(network))
+    ledger = read_history(past)
+    rules = ChainRules.of(read_settings(network))
     if rules == read_rules(past):
         return None
     room = max(_choose_room(network), ledger.least_room)
@@ -127,7 +130,8 @@ def recover(past: PermanentFacts, objects: Mapping[str, Sequence[Object]]) -> Pe
     for correct in (_correct_founding, _correct_changes, _correct_restrictions):
         recovered = correct(recovered, everything)
     ledger = read_history(recovered)
-    if (time := _find_last_confirmed(past.applied, objects)) > _find_last_time(ledger):
+    time = _find_last_confirmed(past.applied, objects)
+    if time > _find_last_time(ledger):
         recovered = replace(recovered, ledger=replace(ledger, forgotten_change=time))
     return past if recovered is past else replace(recovered, is_complete=False, completed=recovered.applied)
 
@@ -149,10 +153,12 @@ def _correct_changes(past: PermanentFacts, objects: Sequence[Object]) -> Permane
         limit = running_rules.with_gas_limit(read_settings(past.applied), target).gas_limit
         applied = _with_settings(past.applied, gas_limit=limit)
         past = replace(past, ledger=replace(read_history(past), has_gas_target=True), applied=applied)
-    ledger, node = read_history(past), running_rules.find_newest_rules(objects)
+    ledger = read_history(past)
+    node = running_rules.find_newest_rules(objects)
     if node.time <= _find_last_time(ledger):
         return past
-    confirmed, room = running_rules.list_confirmed_times(objects), _choose_room(past.applied)
+    confirmed = running_rules.list_confirmed_times(objects)
+    room = _choose_room(past.applied)
     changes = running_rules.rebuild_changes(read_settings(past.founding), node, confirmed, room)
     if not changes:
         return replace(past, ledger=replace(ledger, forgotten_change=node.time))
@@ -162,7 +168,8 @@ def _correct_changes(past: PermanentFacts, objects: Sequence[Object]) -> Permane
 
 def _correct_restrictions(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
     """A preset without them then announces that it opens the network."""
-    applied, known = past.applied, (past.deployed, past.applied)
+    applied = past.applied
+    known = (past.deployed, past.applied)
     if running_rules.has_allowlist(objects) and not any(read_settings(network).node_allowlist for network in known):
         applied = _with_settings(applied, node_allowlist=True)
     is_public = applied.gateway.type != "none" and all(network.exposure.rpc == "public" for network in known)
@@ -254,7 +261,8 @@ def _settle_last_change(past: PermanentFacts, now: float, read: Read) -> BesuHis
 
 def _read_confirmations(network: Network, change: RuleChange, read: Read) -> tuple[list[Organization], bool]:
     """The organizations that have not confirmed a change, and whether a run has begun to confirm it."""
-    unconfirmed, has_begun = [], False
+    unconfirmed = []
+    has_begun = False
     for organization in network.organizations:
         job = _find_job(network, organization, change, read)
         secret = read(organization.cluster, _locate(network, organization, "v1", "Secret", change.secret))

@@ -231,7 +231,8 @@ class _AdmissionRound:
     def _plan_job(
         self, organization: Organization, action: str, values: Mapping[str, object], product: str
     ) -> ReleaseStep:
-        release, needs = f"{action}-{self.subject}", self._list_needs(organization)
+        release = f"{action}-{self.subject}"
+        needs = self._list_needs(organization)
         step = plan_job(self.network, organization, release, values, needs)
         return replace(step, produces=(Produced(ObjectRef("v1", "ConfigMap", product, step.namespace), (NODES_KEY,)),))
 

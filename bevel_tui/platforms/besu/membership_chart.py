@@ -16,7 +16,8 @@ from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, describe_
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import read_script
 
-CHART, VERSION = "besu-membership", "1.0.0"
+CHART = "besu-membership"
+VERSION = "1.0.0"
 #: the data key of an announcement, and of the known nodes
 NODES_KEY = "nodes.json"
 #: the variable with the organization's own announcement
@@ -46,7 +47,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     action = chart.text("action")
     environment: list[MutableObject] = manifest_builders.env({"HOME": TEMPORARY_FOLDER, **chart.value("environment")})
     environment += [{"name": name_variable(index), "value": ChartFile(file)} for index, file in enumerate(step.files)]
-    if own_announcement := chart.text("ownAnnouncement"):
+    own_announcement = chart.text("ownAnnouncement")
+    if own_announcement:
         source = {"configMapKeyRef": {"name": own_announcement, "key": NODES_KEY}}
         environment.append({"name": OWN_VARIABLE, "valueFrom": source})
     container = {

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-_NODE, _SUFFIX = "besu-node-", "-address"
+_NODE = "besu-node-"
+_SUFFIX = "-address"
 
 
 def find_keys(config_map: str) -> str | None:

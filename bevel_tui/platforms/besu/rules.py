@@ -51,7 +51,8 @@ def check_release_names(network: Network) -> Iterator[PresetProblem]:
     ports = names_and_ports.p2p_ports(network)
     enodes = [_list_enodes(network, organization, ports) for organization in network.organizations]
     for (i, own), (j, others) in product(enumerate(enodes), repeat=2):
-        if conflict := _find_conflict(own, others):
+        conflict = _find_conflict(own, others)
+        if conflict:
             yield _report_substring(network, i, j, *conflict)
 
 
@@ -95,7 +96,8 @@ def _find_conflict(
 
 def _report_substring(network: Network, i: int, j: int, release: NamedRelease, victim: NamedRelease) -> PresetProblem:
     """The problem for a release name that occurs in an enode of another or the same organization."""
-    organization, other_organization = network.organizations[i], network.organizations[j]
+    organization = network.organizations[i]
+    other_organization = network.organizations[j]
     namespace = organizations.namespace_of(network, other_organization)
     domain = organizations.domain_of(network, other_organization) or ""
     path: YamlPath
@@ -138,7 +140,8 @@ def check_accounts(network: Network) -> Iterator[PresetProblem]:
     besu = versions.read_settings(network)
     addresses = [account.address.lower() for account in besu.accounts]
     for index, address in enumerate(addresses):
-        path, stated = ("platform", "accounts", index, "address"), besu.accounts[index].address
+        path = ("platform", "accounts", index, "address")
+        stated = besu.accounts[index].address
         if address in addresses[:index]:
             yield error("account-twice", path, f"{address} is listed twice")
         elif _has_wrong_checksum(stated):
@@ -158,14 +161,16 @@ def _has_wrong_checksum(address: str) -> bool:
 
 def check_allowlist(network: Network) -> Iterator[PresetProblem]:
     """The allowlist needs the Jobs and containers of bevel-tui in every organization, and a fixed list of peers."""
-    besu, path = versions.read_settings(network), ("platform", "node_allowlist")
+    besu = versions.read_settings(network)
+    path = ("platform", "node_allowlist")
     if not besu.node_allowlist:
         return
     if besu.bootnodes:
         yield error(
             "allowlist-conflict", path, "with bootnodes, nodes would also connect to the peers that they discover"
         )
-    if adopted := [organization.name for organization in network.organizations if organization.state == "existing"]:
+    adopted = [organization.name for organization in network.organizations if organization.state == "existing"]
+    if adopted:
         yield error(
             "allowlist-conflict",
             path,

@@ -128,7 +128,8 @@ def _list_changes(founded: Besu, config: JsonView, confirmed: list[int], room: i
     transitions = {int(entry["block"]): entry.json for entry in config.parts("transitions", founded.consensus)}
     points = sorted({*transitions, *(int(config[key]) for key in config if key.endswith("Time"))})
     times_of_blocks = (time for time in confirmed if time not in points)
-    changes, settings = [], {name: getattr(founded, name) for name in (*_PERIODS.values(), "evm_version")}
+    changes = []
+    settings = {name: getattr(founded, name) for name in (*_PERIODS.values(), "evm_version")}
     for point in points:
         transition = transitions.get(point, {})
         settings |= {name: transition[key] or None for key, name in _PERIODS.items() if key in transition}

@@ -83,7 +83,8 @@ def choose_new_settings(network: Network) -> dict[str, object]:
 
 def list_patches(network: Network, founding: Network, *, has_tessera: bool) -> tuple[str, ...]:
     """The patches that a node needs for its version. `founding` created the ledger."""
-    version, founded = read_version(network), read_version(founding)
+    version = read_version(network)
+    founded = read_version(founding)
     # Besu refuses Bonsai with Tessera
     needs_forest = has_change(version, "bonsai_default") and (
         has_tessera or (founded is not None and not has_change(founded, "bonsai_default"))

@@ -14,7 +14,8 @@ def find_admin_ports(objects: NamespaceObjects, ports: Mapping[int, str]) -> Ite
 
     bevel-tui creates none of them, so `close` does not remove them.
     """
-    if evidence := (*_find_routes(objects, ports), *_find_services(objects, ports)):
+    evidence = (*_find_routes(objects, ports), *_find_services(objects, ports))
+    if evidence:
         remedy = "Delete these routes, and give these Services the type ClusterIP. Administrators can use kubectl port-forward."
         yield Problem(
             "a port for administration is published outside the cluster",

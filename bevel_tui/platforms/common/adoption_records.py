@@ -104,7 +104,8 @@ def given_names(planned: Iterable[str], found: Iterable[str]) -> dict[str, str]:
 
     A release with a planned name keeps it.
     """
-    planned_names, existing_names = list(planned), list(found)
+    planned_names = list(planned)
+    existing_names = list(found)
     unchanged_names = set(planned_names) & set(existing_names)
     renamed_names = [name for name in existing_names if name not in unchanged_names]
     return dict(zip([name for name in planned_names if name not in unchanged_names], renamed_names, strict=False))

@@ -7,7 +7,8 @@ ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 def encode(data: bytes) -> str:
     """Bytes as base58."""
-    number, digits = int.from_bytes(data, "big"), ""
+    number = int.from_bytes(data, "big")
+    digits = ""
     while number:
         number, remainder = divmod(number, 58)
         digits = ALPHABET[remainder] + digits

@@ -185,7 +185,8 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
     changed: MutableObject = copy.deepcopy(dict(manifest))
     pod = changed["spec"]["template"]["spec"]
     _remove_containers(pod, changes)
-    copy_containers, volume_names = [], []
+    copy_containers = []
+    volume_names = []
     for container in list_containers(pod):
         for change in _find_changes(container, changes):
             _change_container(container, change)
@@ -219,7 +220,8 @@ def _remove_containers(pod: MutableObject, changes: JsonView) -> None:
 def _remove_unmounted_claims(manifest: MutableObject) -> None:
     workload = Workload(manifest)
     mounted_names = {mount["name"] for container in workload.pod_spec.all_containers for mount in container.mounts}
-    if claims := workload.claim_templates:
+    claims = workload.claim_templates
+    if claims:
         manifest["spec"]["volumeClaimTemplates"] = [claim.json for claim in claims if claim.name in mounted_names]
 
 

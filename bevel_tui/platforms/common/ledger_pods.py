@@ -94,7 +94,9 @@ def build_command(
 
 async def read_texts(access: LedgerAccess, command: PodCommand) -> AsyncGenerator[tuple[str, str, str]]:
     """Yield kind, argument and text of everything that a command says. Raises PodUnavailable."""
-    kind, argument, parts = "", "", list[str]()
+    kind = ""
+    argument = ""
+    parts = list[str]()
     async with aclosing(access.lines(command)) as lines:
         async for line in lines:
             if line.startswith("@ "):

@@ -35,7 +35,8 @@ def format_value(value: object) -> str:
     power = len(digits) + int(exponent) - 1
     if shortest == 0 or -4 <= power < 6:
         return f"{shortest:f}"
-    first, decimals = str(digits[0]), "".join(map(str, digits[1:]))
+    first = str(digits[0])
+    decimals = "".join(map(str, digits[1:]))
     return f"{'-' if sign else ''}{first}{'.' if decimals else ''}{decimals}e{'-' if power < 0 else '+'}{abs(power):02}"
 
 

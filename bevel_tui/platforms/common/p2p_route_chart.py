@@ -24,5 +24,6 @@ def values(host: str, port: int, service: str) -> dict[str, object]:
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """All objects of the chart."""
-    port, service = int(step.values["port"]), step.values["service"]
+    port = int(step.values["port"])
+    service = step.values["service"]
     return tuple(build_tcp_route(Chart(step), step.release, step.release, port, service))

@@ -34,7 +34,8 @@ _WORKLOAD = re.compile(rf'^(?:kind| "kind"): *"?(?:{"|".join(WORKLOADS)})"?,?\s*
 #: the label with the role of a node's pod, by which budgets, NetworkPolicies and spread constraints select it
 NODE_ROLE = "bevel-tui.dev/node-role"
 #: names of containers, as in pod_policy.tpl. The main container of a pod is the first one that is neither of these
-_DATABASES, _HELPERS = ("couchdb", "mysql-db", "database", "mongodb"), ("cli", "init-networkmap")
+_DATABASES = ("couchdb", "mysql-db", "database", "mongodb")
+_HELPERS = ("cli", "init-networkmap")
 _USER_FIELDS = ("runAsUser", "runAsGroup", "runAsNonRoot", "fsGroup", "privileged")
 
 #: the files that Kubernetes mounts into every container by default
@@ -121,7 +122,8 @@ def qualify_image(image: str) -> str:
     """Return an image's name with its registry, by Docker's rule. CRI-O refuses names without one."""
     host, _, path = image.partition("/")
     if not path or not re.search(r"[.:]|^localhost$", host):
-        host, path = "docker.io", image
+        host = "docker.io"
+        path = image
     return f"{host}/library/{path}" if host == "docker.io" and "/" not in path else f"{host}/{path}"
 
 
@@ -130,7 +132,8 @@ def choose_image(image: str, images: Mapping[str, Any], kept_image: str = "") ->
     repository, version = split_image(qualify_image(image))
     version = version or ":latest"
     replacements = images.get("replacements", {})
-    if replacement := replacements.get(repository + version) or replacements.get(repository):
+    replacement = replacements.get(repository + version) or replacements.get(repository)
+    if replacement:
         return str(replacement if split_image(replacement)[1] else replacement + version)
     is_kept = repository == kept_image or f"{repository}/".startswith(tuple(images.get("kept", ())))
     if "mirror" in images and not is_kept:
@@ -142,22 +145,26 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
     """Return an object as the patch would change it. `values` are those of its release."""
     if manifest["kind"] not in WORKLOADS:
         return manifest
-    policy, is_job = read_policy(values), manifest["kind"] == "Job"
+    policy = read_policy(values)
+    is_job = manifest["kind"] == "Job"
     changed: MutableObject = copy.deepcopy(dict(manifest))
     pod = changed["spec"]["template"]["spec"]
     for container in list_containers(pod):
-        if variables := policy.get("variables", {}).get(container["name"]):
+        variables = policy.get("variables", {}).get(container["name"])
+        if variables:
             container["env"] = [*variables, *list_other_variables(container, variables)]
     if not is_job and not policy.get("keepsToken"):
         _remove_token(pod, policy.get("token", {}))
-    if rule := find_rule(manifest, policy):
+    rule = find_rule(manifest, policy)
+    if rule:
         _apply_rule(changed, copy.deepcopy(rule), policy.get("keptImage", ""))
     return changed
 
 
 def find_rule(workload: Object, policy: Mapping[str, Any]) -> Object | None:
     """Return the rule of a pod policy that applies to a workload."""
-    is_job, name = workload["kind"] == "Job", workload["metadata"]["name"]
+    is_job = workload["kind"] == "Job"
+    name = workload["metadata"]["name"]
     return next(
         (rule for rule in policy.get("rules", ()) if rule["job"] == is_job and name.startswith(rule.get("prefix", ""))),
         None,

@@ -154,7 +154,8 @@ def expected_objects(manifests: Sequence[Object]) -> tuple[Expected, ...]:
 
 def estimate_seconds(manifests: Sequence[Object], behaviour: ChartBehaviour) -> float:
     """Nominal seconds of an installation at speed 1: hooks and Jobs in sequence, then the slowest workload."""
-    serial, slowest = 0.0, 0.0
+    serial = 0.0
+    slowest = 0.0
     for workload in map(Workload, manifests):
         if workload.kind not in ("Job", "StatefulSet", "Deployment"):
             continue
@@ -171,7 +172,9 @@ def estimate_seconds(manifests: Sequence[Object], behaviour: ChartBehaviour) -> 
 
 
 def _find_seconds(behaviour: ChartBehaviour, workload: Workload, container: ContainerSpec) -> float:
-    kind, name, container_name = workload.kind, workload.name, container.name
+    kind = workload.kind
+    name = workload.name
+    container_name = container.name
     for entry in behaviour.pods:
         if entry.kind == kind and re.fullmatch(entry.workload, name) and re.fullmatch(entry.container, container_name):
             return entry.seconds

@@ -51,6 +51,7 @@ def choose_service_suffix(network: Network) -> str:
 
 def refuse_other_names(deployed: Network, wanted: Network, reason: str) -> Iterator[Effect]:
     """Yield the effect of changing the form of the names in a ledger that stores them."""
-    before, after = getattr(deployed.platform, SETTING), getattr(wanted.platform, SETTING)
+    before = getattr(deployed.platform, SETTING)
+    after = getattr(wanted.platform, SETTING)
     if before != after:
         yield Effect(f"platform.{SETTING}", before, after, "found", GENESIS, reason)

@@ -37,7 +37,8 @@ def storage_values(cluster: Cluster) -> dict[str, object]:
         "volumeBindingMode": "WaitForFirstConsumer",
         "allowedTopologies": {"enabled": False},
     }
-    storage, provider = cluster.storage, chart_provider(cluster)
+    storage = cluster.storage
+    provider = chart_provider(cluster)
     if storage.provisioner is not None:
         values["provisioner"] = storage.provisioner
         if storage.parameters:

@@ -79,7 +79,8 @@ def own_vault_ca(chart: Chart) -> list[MutableObject]:
 
 def first_of_namespace(chart: Chart) -> list[MutableObject]:
     """The objects that the first release creates for the whole namespace: ServiceAccount, roles, scripts."""
-    namespace, account = chart.namespace, chart.account
+    namespace = chart.namespace
+    account = chart.account
     policy = json.dumps({"policy": chart.text("global.vault.network", "besu")})
     rules = [
         manifest_builders.rule([""], ["secrets", "configmaps"], "create", "get", "list", "update", "delete", "patch"),
@@ -100,7 +101,8 @@ def first_of_namespace(chart: Chart) -> list[MutableObject]:
 
 
 def _vault_objects(chart: Chart) -> list[MutableObject]:
-    namespace, account = chart.namespace, chart.account
+    namespace = chart.namespace
+    account = chart.account
     variables = {
         "VAULT_ADDR": chart.text("global.vault.address"),
         "VAULT_SECRET_PATH": chart.text("global.vault.secretEngine", "secretsv2"),

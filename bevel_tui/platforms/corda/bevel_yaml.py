@@ -54,7 +54,8 @@ def _choose_cordapps(reading: YamlReading, part: ImportedPlatform) -> None:
     cordapps = [settings for settings in apps if settings is not None]
     if not cordapps:
         return
-    part.platform["cordapps"], organizations = cordapps[0], reading.network.get("organizations")
+    part.platform["cordapps"] = cordapps[0]
+    organizations = reading.network.get("organizations")
     if any(settings != cordapps[0] for settings in cordapps):
         organizations.note("changed", "all nodes get the first organization's CorDapps")
     elif None in apps:
@@ -190,7 +191,8 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
     network = writing.network
     organization = network.organizations[index]
     platform = names.read_settings(network)
-    first, enterprise = organization.name == founder(network).name, names.is_enterprise(network)
+    first = organization.name == founder(network).name
+    enterprise = names.is_enterprise(network)
     services = _write_founder_services(enterprise=enterprise) if first else {}
     services |= _write_notaries(writing, index) | _write_nodes(writing, index)
     if first:

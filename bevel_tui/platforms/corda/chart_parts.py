@@ -33,7 +33,8 @@ PUBLIC_PATHS = {"doorman": "/certificate", "nms": "/network-map"}
 PASSWORD_VARIABLES = "corda-password-variables"  # noqa: S105 - a patch's name
 
 #: further certificates of the founder's TLS Job
-DOORMAN_TLS, NMS_TLS = "doorman-tls-certs", "nms-tls-certs"
+DOORMAN_TLS = "doorman-tls-certs"
+NMS_TLS = "nms-tls-certs"
 OPENSSL = "openssl-conf"
 
 
@@ -169,7 +170,8 @@ def tls(chart: Chart) -> list[MutableObject]:
     """The objects of the subchart for certificates. For a network service, it creates three."""
     if not has_tls(chart):
         return []
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     name = chart.text("tls.nameOverride", "tls")
     mounts = {"certificates": "/certificates", **VAULT_MOUNT}
     certificates = {f"{release}-tls-certs": ("ambassador", f"{release}.{chart.suffix}")}
@@ -187,7 +189,8 @@ def tls(chart: Chart) -> list[MutableObject]:
         f"kubectl create secret tls --namespace {namespace} {secret} --cert={file}.crt"
         for secret, (file, _) in certificates.items()
     ]
-    image, vault = shared_charts.ALPINE, list_vault_variables(chart)
+    image = shared_charts.ALPINE
+    vault = list_vault_variables(chart)
     check = manifest_builders.container(
         "init-check-certificates", image, script=["# looks for certificates in Vault"], env=vault, mounts=mounts
     )

@@ -22,12 +22,15 @@ REGISTRATION_CHECKED = "corda-registration-checked"
 TOKENLESS_LOGS = "corda-tokenless-logs"
 #: patch: a notary repeats its registration until the network map accepts it
 NOTARY_RETRY = "corda-notary-retry"
-NODE_CONTAINER, STORE_KEYS_CONTAINER, NODE_INFO_CONTAINER = "node", "store-keys", "node-info"
+NODE_CONTAINER = "node"
+STORE_KEYS_CONTAINER = "store-keys"
+NODE_INFO_CONTAINER = "node-info"
 
 
 def node(chart: Chart) -> list[MutableObject]:
     """The objects of a node: keys, database, node, and its HTTPS route. The chart has no p2p route."""
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     name = chart_parts.fullname(chart)
 
     def selector(component: str) -> dict[str, str]:
@@ -70,7 +73,8 @@ def _legal_name(chart: Chart) -> str:
 
 
 def _make_database(chart: Chart, name: str) -> MutableObject:
-    mounts, ports = {"data-h2": "/opt/h2-data"}, {"p2p": 1521, "web": 81}
+    mounts = {"data-h2": "/opt/h2-data"}
+    ports = {"p2p": 1521, "web": 81}
     container = manifest_builders.container("database", DB_IMAGE, mounts=mounts, ports=ports)
     claims = {"data-h2": chart.text("storage.dbSize", "2Gi")}
     database = chart_parts.stateful_set(chart, f"{name}-db", "h2", "database", [container], claims, app=name)
@@ -84,7 +88,8 @@ def _make_node(chart: Chart, name: str) -> MutableObject:
     trust, trust_mounts = chart_parts.service_certificates(chart)
     work = {"node-volume": "/base/corda", "certificates": "/base/corda/certificates"}
     conf = {"nodeconf": "/base/corda/node.conf#node.conf"}
-    base, vault = manifest_builders.env({"BASE_DIR": "/base/corda"}), list_vault_variables(chart)
+    base = manifest_builders.env({"BASE_DIR": "/base/corda"})
+    vault = list_vault_variables(chart)
     corda = manifest_builders.container(
         NODE_CONTAINER,
         image,
@@ -156,7 +161,9 @@ def _after_start(chart: Chart) -> list[str]:
     """The tasks after the start: a notary registers with the network map. Without the patch, every node's key stores are
     then copied into its Secret."""
     if TOKENLESS_LOGS in chart.step.patches:
-        url, password, last_line = chart.text("nodeConf.notary.adminURL"), "${NMS_PASSWORD}", "tail -f logs/node.log"
+        url = chart.text("nodeConf.notary.adminURL")
+        password = "${NMS_PASSWORD}"  # noqa: S105 - a name, not a secret
+        last_line = "tail -f logs/node.log"
     else:
         url = chart.text("nodeConf.networkMapURL") if chart.on("nodeConf.notary.enabled", True) else ""
         password = chart.text("nodeConf.dataSourcePassword", "admin")
@@ -179,8 +186,11 @@ def _after_start(chart: Chart) -> list[str]:
 def _make_routes(chart: Chart) -> list[MutableObject]:
     if chart.proxy != "ambassador":
         return []
-    release, namespace = chart.release, chart.namespace
-    hostname, secret, context = f"{release}.{chart.suffix}", f"{release}-tls-certs", f"{release}-tlscontext"
+    release = chart.release
+    namespace = chart.namespace
+    hostname = f"{release}.{chart.suffix}"
+    secret = f"{release}-tls-certs"
+    context = f"{release}-tlscontext"
     service = f"{release}.{namespace}:10002"
     if not chart_parts.has_tls(chart):
         return [chart_parts.mapping(chart, f"{release}-p2p-mapping", hostname, service)]

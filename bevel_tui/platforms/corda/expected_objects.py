@@ -107,7 +107,8 @@ def _make_stateful_set(
         shared_charts.scripts_volume(),
         *(manifest_builders.from_secret(name, secrets[name]) for name in mounted),
     ]
-    fullname, label = chart_parts.fullname(chart), container["name"]
+    fullname = chart_parts.fullname(chart)
+    label = container["name"]
     return chart_parts.stateful_set(
         chart, f"{fullname}-{suffix}", label, component, [container], claims, app=app, part_of=fullname, volumes=volumes
     )
@@ -167,12 +168,15 @@ def _make_routes(chart: Chart) -> list[MutableObject]:
     if chart.proxy != "ambassador":
         return []
     routes = []
-    release, namespace, tls = chart.release, chart.namespace, chart_parts.has_tls(chart)
+    release = chart.release
+    namespace = chart.namespace
+    tls = chart_parts.has_tls(chart)
     for service_name, secret, mapping_name in (
         ("doorman", chart_parts.DOORMAN_TLS, f"{release}-mapping"),
         ("nms", chart_parts.NMS_TLS, f"{release}-nms-mapping"),
     ):
-        hostname, context = f"{release}-{service_name}.{chart.suffix}", f"{release}-{service_name}-tlscontext"
+        hostname = f"{release}-{service_name}.{chart.suffix}"
+        context = f"{release}-{service_name}-tlscontext"
         service = f"{release}-{service_name}.{namespace}:8080"
         if tls:
             routes += [

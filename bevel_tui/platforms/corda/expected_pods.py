@@ -21,7 +21,9 @@ from bevel_tui.records.pod_behaviour import (
     server_container,
 )
 
-INIT_VERSION, SERVICE_VERSION, NODE_VERSION = "1.0.0", "1.0.0", "1.0.2"
+INIT_VERSION = "1.0.0"
+SERVICE_VERSION = "1.0.0"
+NODE_VERSION = "1.0.2"
 
 #: corda-certs-gen, alias tls; tls.nameOverride sets its Job's name to ``<release>-tls``
 TLS = (

@@ -22,9 +22,12 @@ P2P_ROUTE = "bevel-p2p-route"
 #: the gateway's port for all hosts; it ends TLS there and selects the node by its host name
 HTTPS_PORT = 443
 #: release names that are part of host names and of other releases' values
-CENM, NETWORK_MAP = "cenm", "networkmap"
+CENM = "cenm"
+NETWORK_MAP = "networkmap"
 #: ports inside the cluster: doorman and network map, identity manager and network map, nodes
-SERVICE_PORT, CENM_PORT, P2P_PORT = 8080, 10000, 10002
+SERVICE_PORT = 8080
+CENM_PORT = 10000
+P2P_PORT = 10002
 
 
 def roles(organization: Organization) -> CordaRoles:

@@ -35,7 +35,8 @@ def read_publication_time(document: bytes, now: float) -> float | None:
 def find_documents(names: Iterable[str], documents: Sequence[bytes]) -> Mapping[str, bytes]:
     """The document of each node by its legal name. Names with more distinct text are searched first, because the document of
     ``O=A,OU=Notary 2`` also contains all parts of ``O=A,OU=Notary`` and of ``O=A,OU=A``."""
-    remaining_documents, found_documents = list(documents), {}
+    remaining_documents = list(documents)
+    found_documents = {}
     for name in sorted(names, key=lambda name: -sum(map(len, _read_values(name)))):
         document = next((document for document in remaining_documents if is_named_in(name, document)), None)
         if document is not None:

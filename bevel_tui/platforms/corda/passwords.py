@@ -18,9 +18,11 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ObjectRef, Password, SecretValue, Step
 
 #: The Secrets with generated passwords and with that of the preset. They differ, so that a changed preset overwrites nothing.
-GENERATED, FROM_PRESET = "corda-passwords", "corda-preset-password"
+GENERATED = "corda-passwords"
+FROM_PRESET = "corda-preset-password"
 #: data keys for the whole organization: the nodes' RPC user, and the administrator of doorman and network map
-RPC, ADMIN = "rpc", "network-admin"
+RPC = "rpc"
+ADMIN = "network-admin"
 
 #: the samples that protect a release's data, by chart and purpose [values.yaml of each chart]
 STORED_SAMPLES = {

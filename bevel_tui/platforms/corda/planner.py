@@ -30,7 +30,8 @@ from bevel_tui.platforms.corda.shared_planner import MAVEN, CordaPlanner, PodNee
 from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import ContainerLog, EarlierForm, HandoffStep, Produced, ReleaseStep, Step
 
-behaviours, manifests = BEHAVIOURS, expected_objects.manifests
+behaviours = BEHAVIOURS
+manifests = expected_objects.manifests
 
 #: the user that the chart creates in the database; its default for the network map is a user that does not exist
 DB_USER = "doorman"
@@ -86,8 +87,10 @@ class _OpenSourcePlanner(CordaPlanner):
     # ------------------------------------------------------------ doorman and network map
 
     def services(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
-        network, password = self.network, self.password
-        name, make_variable = release.name, self.passwords(organization).make_variable
+        network = self.network
+        password = self.password
+        name = release.name
+        make_variable = self.passwords(organization).make_variable
         # one value is both the database's own variable and a word in three scripts, so they share the variable's name
         database = make_variable("MONGO_INITDB_ROOT_PASSWORD", f"{name}-database", "mongodb", "doorman", "nms")
         admin = make_variable("ADMIN_PASSWORD", ADMIN, "doorman", "nms")
@@ -132,7 +135,8 @@ class _OpenSourcePlanner(CordaPlanner):
         return (*self.founders("network-service"), *self.reachable, *notaries)
 
     def node_policy(self, organization: Organization, release: NamedRelease) -> PodNeeds:
-        make_variable, name = self.passwords(organization).make_variable, release.name
+        make_variable = self.passwords(organization).make_variable
+        name = release.name
         passwords = [
             # the registration creates the stores with Corda's default passwords, and then changes them to these
             make_variable("KEYSTORE_PASSWORD", f"{name}-keystore", "init-registration"),
@@ -154,7 +158,9 @@ class _OpenSourcePlanner(CordaPlanner):
         return correct_node(step, is_notary=release.role == "notary", is_registered_by_founder=is_handed)
 
     def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
-        network, password, apps = self.network, self.password, self.platform.cordapps
+        network = self.network
+        password = self.password
+        apps = self.platform.cordapps
         notary: dict[str, object] = {"enabled": release.role == "notary"}
         if notary["enabled"]:
             notary["validating"] = self.platform.validating
@@ -227,7 +233,9 @@ class _OpenSourcePlanner(CordaPlanner):
 
     def plan_registration(self, organization: Organization, notary: NamedRelease) -> tuple[HandoffStep, ReleaseStep]:
         """Copy a notary's description from its log to the founder, and register it there."""
-        network, first, name = self.network, founder(self.network), f"register-{notary.name}"
+        network = self.network
+        first = founder(self.network)
+        name = f"register-{notary.name}"
         handoff = HandoffStep(
             id=handoff_id("node-info", notary.name, first.name),
             **place_handoff(network, organization, first),

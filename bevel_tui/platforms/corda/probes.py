@@ -75,7 +75,8 @@ async def check_listed_nodes(
     If none of the names is in any document, the format is unknown, and no node is reported as missing.
     """
     documents = MapReader(target, trust, over_tls)
-    hashes, phases = read_hashes(await documents.read()), documents.phases
+    hashes = read_hashes(await documents.read())
+    phases = documents.phases
     infos = await documents.read_all("node-info", hashes)
     listed = find_documents(nodes, infos)
     missing = [name for name in nodes if name not in listed]

@@ -103,7 +103,8 @@ def find_name_problem(subject: str) -> str | None:
         if keys.count(key) > 1:
             return f"a legal name can contain {key} only once"
     for key, (_, value) in zip(keys, parts, strict=True):
-        if problem := _find_value_problem(key, value):
+        problem = _find_value_problem(key, value)
+        if problem:
             return problem
     return None
 

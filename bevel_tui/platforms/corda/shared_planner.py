@@ -170,7 +170,8 @@ class CordaPlanner(NetworkPlanner):
 
     def node(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         """A notary or a node."""
-        name, gateway = release.name, release_steps.gateway_needs(self.network, organization.cluster)
+        name = release.name
+        gateway = release_steps.gateway_needs(self.network, organization.cluster)
         proxy = {**self.proxy(organization), "p2p": self.find_port(organization, name) if self.exposed else P2P_PORT}
         values = {
             "global": self.global_values(organization, proxy),
@@ -292,5 +293,6 @@ class CordaPlanner(NetworkPlanner):
 
     def publish(self, organization: Organization, endpoint: Endpoint, label: str, secret: str) -> Endpoint:
         """The endpoint at the gateway's host that begins with `label`, with the certificate in `secret`."""
-        host, trust = f"{label}.{self.suffix(organization)}", (self.locate(organization, "Secret", secret), "tls.crt")
+        host = f"{label}.{self.suffix(organization)}"
+        trust = (self.locate(organization, "Secret", secret), "tls.crt")
         return replace(endpoint, host=host, port=names.HTTPS_PORT, protocol="https", trust=trust, exposed=True)

@@ -29,7 +29,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 def node(chart: Chart) -> list[MutableObject]:
     """A notary or a node."""
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     name = chart_parts.fullname(chart)
     labels = manifest_builders.labels(release, namespace, name="node-statefulset", component="node", part_of=name)
     files = {
@@ -83,9 +84,11 @@ def _make_stateful_set(chart: Chart, name: str) -> MutableObject:
         **info,
         **work,
     }
-    maven, vault = chart_parts.maven(chart), list_vault_variables(chart)
+    maven = chart_parts.maven(chart)
+    vault = list_vault_variables(chart)
     apps = {"node-cordapps": "/opt/corda/cordapps", **({"maven-secrets": "/secret"} if maven else {})}
-    restore, store = ["# takes the stores of an earlier registration"], _list_store_commands(chart, notary)
+    restore = ["# takes the stores of an earlier registration"]
+    store = _list_store_commands(chart, notary)
     init = [
         chart_parts.make_helper("init-certs", restore, {**VAULT_MOUNT, **keys}, vault),
         _make_runner("init-registration", image, "node-initial-registration.sh", mounts),
@@ -104,7 +107,8 @@ def _make_stateful_set(chart: Chart, name: str) -> MutableObject:
         *maven,
         *trust,
     ]
-    size, db_size = chart.text("storage.size", "1Gi"), chart.text("storage.dbSize", "5Gi")
+    size = chart.text("storage.size", "1Gi")
+    db_size = chart.text("storage.dbSize", "5Gi")
     claims = {
         "node-h2": db_size,
         **({"notary-nodeinfo": size} if notary else {}),

@@ -29,7 +29,8 @@ from bevel_tui.platforms.corda_enterprise.expected_pods import BEHAVIOURS
 from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import HandoffStep, Produced, ReleaseStep
 
-behaviours, manifests = BEHAVIOURS, expected_objects.manifests
+behaviours = BEHAVIOURS
+manifests = expected_objects.manifests
 
 ROOT_TRUST = "network-root-truststore.jks"
 PUBLIC_KEYS = (ROOT_TRUST, "corda-ssl-trust-store.jks", "tls.crl", "root.crl", "subordinate.crl")
@@ -61,7 +62,8 @@ class _EnterprisePlanner(CordaPlanner):
 
     def images(self, names: dict[str, str]) -> dict[str, object]:
         """The `image` tree of a service."""
-        registry, tag = self.settings.images, self.settings.cenm_version
+        registry = self.settings.images
+        tag = self.settings.cenm_version
         return {key: {"repository": f"{registry}/enterprise-{name}", "tag": tag} for key, name in names.items()}
 
     # ------------------------------------------------------------ the network's root, and certificates
@@ -73,7 +75,8 @@ class _EnterprisePlanner(CordaPlanner):
         keys_by_secret = {CERTS: ROOT_TRUST}
         if self.exposed:
             keys_by_secret |= {DOORMAN_TLS: "tls.crt", NMS_TLS: "tls.crt"}
-        first, target = founder(self.network), namespace_of(self.network, organization)
+        first = founder(self.network)
+        target = namespace_of(self.network, organization)
         return tuple(
             HandoffStep(
                 id=handoff_id(name.removesuffix("-certs").removesuffix("-tls"), first.name, organization.name),
@@ -92,7 +95,8 @@ class _EnterprisePlanner(CordaPlanner):
     def services(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         network = self.network
         first = (self.init(organization), *release_steps.gateway_needs(network, organization.cluster))
-        name, tree = release.name, self.global_values(organization, self.proxy(organization))
+        name = release.name
+        tree = self.global_values(organization, self.proxy(organization))
         values: dict[str, object] = {"global": tree, "storage": self.storage_values(organization)}
         if release.role == "network-map":
             # the certificate's name starts with that of CENM, so the host must start with it, too
@@ -154,12 +158,14 @@ class _EnterprisePlanner(CordaPlanner):
         return f"{organization.cluster}/{namespace_of(self.network, organization)}/{NOTARY_INFO}"
 
     def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
-        network, apps = self.network, self.platform.cordapps
+        network = self.network
+        apps = self.platform.cordapps
         variables = self.make_variables(organization, release)
         passwords: dict[str, object] = {} if self.password is None else dict.fromkeys(variables, self.password)
         if organization.is_closed:
             passwords = {purpose: variable.reference for purpose, variable in variables.items()}
-        doorman, network_map = corda.doorman_url(network), corda.network_map_url(network)
+        doorman = corda.doorman_url(network)
+        network_map = corda.network_map_url(network)
         conf: dict[str, object] = {
             "legalName": corda.legal_name(organization, release),
             "networkMapURL": network_map,

@@ -76,7 +76,8 @@ class EthereumPlatform:
         nodes = list_installed(places, f"{self.name}-node")
         version, other_versions = choose_version(nodes, f"image.{self.name}.tag")
         settings = {"consensus": _CONSENSUS[name], "chain_id": config.get("chainId", 1337), **version}
-        if period := config[name].get("blockperiodseconds", config[name].get("period")):
+        period = config[name].get("blockperiodseconds", config[name].get("period"))
+        if period:
             settings["block_period"] = period
         unknown = [*self.mixed(nodes), *self.missing_validators(genesis, _CONSENSUS[name], members[0]), *other_versions]
         return Description(platform=settings | self.read_switches(nodes), members=members, unknown=unknown)
@@ -138,7 +139,8 @@ class EthereumPlatform:
         self, genesis: JsonView, consensus: str, founder: AdoptedMember
     ) -> Iterator[tuple[str, str]]:
         """Report that fewer validators are installed than the genesis names, as after an interrupted deployment."""
-        first, installed = validators_in(genesis), int(founder.nodes["validators"])
+        first = validators_in(genesis)
+        installed = int(founder.nodes["validators"])
         if installed < first:
             sentence = f"{installed} of the {first} validators in the genesis are installed"
             if installed < (needed := quorum(first, consensus)):

@@ -77,7 +77,8 @@ def _read_version(reading: YamlReading, part: ImportedPlatform) -> None:
     """Read the version. Bevel's schema knows old versions only, with which the present charts start no node; the preset
     then has the version for which they are made."""
     platform = part.platform
-    version, node = reading.network.text("version"), reading.network.get("version")
+    version = reading.network.text("version")
+    node = reading.network.get("version")
     if not version:
         return
     part.origins["platform", "version"] = node
@@ -192,7 +193,8 @@ _UNWRITTEN = {
 
 def write_network(writing: YamlWriting) -> dict[str, object]:
     """Write `version` and `config`."""
-    network, platform = writing.network, read_settings(writing.network)
+    network = writing.network
+    platform = read_settings(writing.network)
     version = _write_version(writing)
     for setting, reason in _list_lost_settings(platform):
         writing.lose(("platform", setting), reason)
@@ -207,12 +209,14 @@ def write_network(writing: YamlWriting) -> dict[str, object]:
 
 
 def _write_version(writing: YamlWriting) -> str:
-    platform, path = read_settings(writing.network), ("platform", "version")
+    platform = read_settings(writing.network)
+    path = ("platform", "version")
     versions = VERSIONS[platform.type]
     if platform.version not in versions:
         writing.lose(path, f"Bevel's schema only supports {', '.join(versions)}; add the version manually")
         return versions[-1]
-    if (obstacle := node_versions.find_obstacle_of(writing.network)) is not None:
+    obstacle = node_versions.find_obstacle_of(writing.network)
+    if obstacle is not None:
         writing.lose(
             path, f"nodes do not start with this version, so an import uses a different version: {obstacle.reason}"
         )
@@ -237,7 +241,8 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
     network = writing.network
     organization = network.organizations[index]
     kind = network.platform.type
-    members, validators = writing.named(organization, "member"), writing.named(organization, "validator")
+    members = writing.named(organization, "member")
+    validators = writing.named(organization, "validator")
     if organization.subject and not members:
         writing.lose(("organizations", index, "subject"), "requires a member node, but the network has none")
     if validators and index:

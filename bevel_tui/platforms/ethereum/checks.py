@@ -100,7 +100,8 @@ def _has_several_clusters(network: Network) -> bool:
 
 def _choose_questions(network: Network, together: bool, ours: bool) -> NodeQuestions:
     """The questions for a network's nodes. GoQuorum with raft creates blocks only for transactions."""
-    platform, nodes = network.platform, _list_node_clusters(network, ours=ours)
+    platform = network.platform
+    nodes = _list_node_clusters(network, ours=ours)
     if not nodes or not isinstance(platform, Besu | Quorum) or (_has_several_clusters(network) and not together):
         return NodeQuestions(RPC)
     # a member of a later organization knows only the founder's nodes and the validators

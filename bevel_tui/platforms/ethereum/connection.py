@@ -69,7 +69,8 @@ def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[Pu
             node["portForward"] = _build_port_forward(endpoint, network.cluster(endpoint.cluster))
         for field, file_name, place in _list_credentials(endpoint):
             if place in texts:
-                node[field], files[file_name] = file_name, texts[place]
+                node[field] = file_name
+                files[file_name] = texts[place]
     document: dict[str, object] = {"network": network.name, "platform": platform.type, "chainId": platform.chain_id}
     if isinstance(platform, Quorum):
         document["networkId"] = platform.network_id

@@ -45,7 +45,8 @@ async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust 
     """Request `_READING_METHODS` in one batch. Raises ProbeError."""
     calls = [{"jsonrpc": "2.0", "id": n, "method": method, "params": []} for n, method in enumerate(_READING_METHODS)]
     phases: dict[str, float] = {}
-    headers, body = {"Content-Type": "application/json"}, json.dumps(calls).encode()
+    headers = {"Content-Type": "application/json"}
+    body = json.dumps(calls).encode()
     response = await http(target, trust, endpoint.over_tls, phases, method="POST", headers=headers, body=body)
     must_be_served(response, target, phases)
     try:
@@ -71,7 +72,8 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
             code="exposure-known-password",
             evidence=databases,
         )
-    if config_maps := _list_plain_passwords(objects):
+    config_maps = _list_plain_passwords(objects)
+    if config_maps:
         yield Problem(
             "ConfigMaps contain the password of Tessera's key", code="exposure-plain-password", evidence=config_maps
         )
@@ -97,10 +99,8 @@ def _list_operations(port: int, settings: str) -> Iterator[str]:
         yield "the port for administration"
     elif port in (HTTP_PORT, WS_PORT, TOKEN_PORT):
         node_ports = (HTTP_PORT, WS_PORT) if port == TOKEN_PORT else (port,)
-        if (
-            apis := {api for node_port in node_ports for api in read_apis(settings, node_port) or ()}
-            & ADMINISTRATION_APIS
-        ):
+        apis = {api for node_port in node_ports for api in read_apis(settings, node_port) or ()} & ADMINISTRATION_APIS
+        if apis:
             yield f"the APIs {', '.join(sorted(apis))}"
         if "--unlock " in settings:
             yield "an unlocked account"

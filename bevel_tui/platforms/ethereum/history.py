@@ -12,7 +12,8 @@ from bevel_tui.platforms.ethereum.consensus_limits import count_validators
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.records.network import Network
 
-_VOTERS_KEY, _VOTING_KEY = "voters.json", "voting.json"
+_VOTERS_KEY = "voters.json"
+_VOTING_KEY = "voting.json"
 #: the release that publishes an organization's validators. Nobody can vote for them before it has succeeded
 ANNOUNCEMENT = "announce-validators"
 
@@ -47,7 +48,8 @@ def list_voters(past: PermanentFacts | None, network: Network) -> dict[str, int]
     Empty while the genesis has all validators. Also empty for GoQuorum, and for a Besu network that keeps the votes of
     Bevel's chart, which reach the founder's validators only.
     """
-    recorded, first = _read(past).voters, founder(network)
+    recorded = _read(past).voters
+    first = founder(network)
     founded = validators_of(network if past is None else past.founding)
     if network.platform.type != "besu" or first.state == "existing":
         return {}
@@ -84,7 +86,8 @@ def after(past: PermanentFacts, network: Network) -> MostValidators:
 
 def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> MostValidators:
     """The history with the validators that may have been voted in. Those that were to leave count until all has succeeded."""
-    ledger, wanted = _read(past), _count_wanted(past.applied)
+    ledger = _read(past)
+    wanted = _count_wanted(past.applied)
     if ledger.voting is None or past.is_complete:
         return replace(ledger, voting=None)
     voting = dict(ledger.voting)

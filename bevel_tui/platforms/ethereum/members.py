@@ -27,7 +27,8 @@ _ADVICE = "first vote out the validators that were voted in by hand, or keep mor
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """The validators that vote on a removal, and those that make blocks after it."""
-    staying, first = {organization.name for organization in wanted.organizations}, founder(past.applied).name
+    staying = {organization.name for organization in wanted.organizations}
+    first = founder(past.applied).name
     voters = tuple(list_voters(past, staying))
     if first not in staying or not voters:  # without the founder, the ledger begins again
         return

@@ -111,15 +111,18 @@ def _count_nodes(network: Network, organization: Organization) -> int:
 
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """All objects of the chart."""
-    program, values = PROGRAMS[step.chart], JsonView(step.values)
+    program = PROGRAMS[step.chart]
+    values = JsonView(step.values)
     rules = alert_rules.build_groups(str(step.namespace), step.values, build_rules(program, values))
     return monitoring_chart.build_manifests(step, rules, build_dashboard(program, values))
 
 
 def build_rules(program: ProgramMetrics, values: JsonView) -> list[MutableObject]:
     """The rules about the whole ledger. They are equal for all organizations, so Alertmanager sends each alert once."""
-    ledger, nodes = values["ledger"], select_network(values)
-    height, pause = f"{program.height}{nodes}", ledger["pause"]
+    ledger = values["ledger"]
+    nodes = select_network(values)
+    height = f"{program.height}{nodes}"
+    pause = ledger["pause"]
     stopped = f"max by (bevel_network) ({height}) <= max by (bevel_network) ({height} offset {pause}s)"
     if not ledger["idleBlocks"]:
         waiting = (f"max by (bevel_network) (min_over_time({name}{nodes}[{pause}s])) > 0" for name in program.waiting)

@@ -35,7 +35,8 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
     ``validator-<org>-<i>`` (only Besu has them) and ``member-<org>-<i>``. These names are unique over the network, because
     hosts do not contain the namespace. They are also no substring of ``<org>-bes``, with which Besu's charts would confuse them.
     """
-    kind, roles = network.platform.type, ethereum_roles(network, organization)
+    kind = network.platform.type
+    roles = ethereum_roles(network, organization)
     first = 1 if kind == "besu" else 0
     is_outside_genesis = kind == "besu" and is_joining(network, organization)
     validator = f"validator-{organization.name}" if is_outside_genesis else "validator"

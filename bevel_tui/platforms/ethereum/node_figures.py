@@ -14,12 +14,15 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER, TOKEN_PORT
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerFigures, RequestCounts
 
-_HEIGHT, _PEERS, _TIME = "ethereum_blockchain_height", "ethereum_peer_count", "besu_blockchain_chain_head_timestamp"
+_HEIGHT = "ethereum_blockchain_height"
+_PEERS = "ethereum_peer_count"
+_TIME = "besu_blockchain_chain_head_timestamp"
 _WAITING = "besu_transaction_pool_number_of_transactions"
 _COMMITTED = "besu_blockchain_chain_head_transaction_count_counter_total"
 _IN_NEWEST_BLOCK = "besu_blockchain_chain_head_transaction_count"
 #: calls and errors of JSON-RPC [hyperledger/besu: TimedJsonRpcProcessor.java, TracedJsonRpcProcessor.java]
-_CALLS, _ERRORS = "besu_rpc_request_time_count", "besu_rpc_errors_count_total"
+_CALLS = "besu_rpc_request_time_count"
+_ERRORS = "besu_rpc_errors_count_total"
 _SEND = "eth_sendRawTransaction"
 #: the errors that no transaction causes [JsonRpcErrorConverter.java]
 _FAILURES_OF_THE_NODE = frozenset({"TX_POOL_DISABLED", "CHAIN_HEAD_WORLD_STATE_NOT_AVAILABLE"})

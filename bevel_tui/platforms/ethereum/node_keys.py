@@ -14,7 +14,8 @@ def make_node_keys(password: str) -> dict[str, str]:
     and without blanks."""
     from bevel_tui.platforms.ethereum.account_libraries import PrivateKey, create_keyfile_json
 
-    node, account = _private_key(), _private_key()
+    node = _private_key()
+    account = _private_key()
     public = PrivateKey(node).public_key
     address = PrivateKey(account).public_key.to_address()
     keystore = create_keyfile_json(account, password.encode(), kdf="scrypt", iterations=_SCRYPT_N)

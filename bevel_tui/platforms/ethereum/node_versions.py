@@ -13,7 +13,8 @@ NEWEST_TAGS = ("latest", "develop")
 
 def find_obstacle_of(network: Network) -> VersionLimit | None:
     """The reason why Bevel's charts do not start the nodes of a Besu or GoQuorum network with its version, or None."""
-    platform, tag = read_settings(network), network.platform.read_version()
+    platform = read_settings(network)
+    tag = network.platform.read_version()
     return find_obstacle(
         read_limits(platform.type),
         read_current("besu") if platform.type == "besu" and tag in NEWEST_TAGS else tag,

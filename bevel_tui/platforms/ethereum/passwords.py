@@ -16,7 +16,9 @@ from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import KeysStep, SecretStep, SecretValue
 
-SECRET, KEY, VARIABLE = "bevel-account-password", "password", "ACCOUNT_PASSWORD"
+SECRET = "bevel-account-password"  # noqa: S105 - a name, not a secret
+KEY = "password"
+VARIABLE = "ACCOUNT_PASSWORD"
 
 #: 128 random bits. The letter keeps quorum-genesis-tool from reading a number
 RANDOM = "p$(od -An -N16 -tx1 /dev/urandom | tr -dc 0-9a-f)"

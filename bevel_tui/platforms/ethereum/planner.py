@@ -233,7 +233,8 @@ class EthereumPlanner(NetworkPlanner):
             return values
         validators = ethereum_roles(self.network, organization).validators
         blockchain: dict[str, object] = {"nodes": {"generate": True, "count": validators}}
-        if (password := passwords.choose_value(self.network, organization)) is not None:
+        password = passwords.choose_value(self.network, organization)
+        if password is not None:
             blockchain["accountPassword"] = password
         return {**values, "rawGenesisConfig": {"genesis": self.raw_genesis(), "blockchain": blockchain}}
 
@@ -243,7 +244,8 @@ class EthereumPlanner(NetworkPlanner):
         The copies are frozen. Hooks later change the ConfigMaps with these files, and an upgrade would undo their
         changes.
         """
-        network, source = self.network, founder(self.network)
+        network = self.network
+        source = founder(self.network)
         last = releases(network, source)[-1]
         return tuple(
             HandoffStep(
@@ -262,7 +264,8 @@ class EthereumPlanner(NetworkPlanner):
 
     def node(self, organization: Organization, release: NamedRelease, needs: tuple[str, ...]) -> ReleaseStep:
         """A validator or member. Those with Tessera one at a time: its hooks rewrite one ConfigMap without a lock."""
-        network, privacy = self.network, has_tessera(self.network, release)
+        network = self.network
+        privacy = has_tessera(self.network, release)
         names = self.peer_names(organization, release)
         step = self.start_step(
             organization,
@@ -402,7 +405,9 @@ class EthereumPlanner(NetworkPlanner):
 
     def endpoints(self, organization: Organization, release: NamedRelease) -> tuple[Endpoint, ...]:
         """The endpoints of a node: JSON-RPC and WebSocket with their own hosts, and devp2p with its own port."""
-        name, suffix, service = release.name, self.suffix(organization), full_name(release.chart, release.name)
+        name = release.name
+        suffix = self.suffix(organization)
+        service = full_name(release.chart, release.name)
         access = choose_rpc_access(self.network, organization)
 
         def describe(what: str, backend: int, port: int, **fields: object) -> Endpoint:
@@ -428,11 +433,13 @@ class EthereumPlanner(NetworkPlanner):
 
     def tessera_endpoint(self, organization: Organization, release: str) -> Endpoint:
         """All transaction managers of a namespace use the same certificate from its tls Job."""
-        service, suffix = full_name("tessera", release), self.suffix(organization)
+        service = full_name("tessera", release)
+        suffix = self.suffix(organization)
         port, published = (443, (f"{release}.{suffix}", 443)) if self.exposed else (9000, None)
         health = f"{service}.{namespace_of(self.network, organization)}:{THIRD_PARTY_PORT}"
         endpoint = self.describe_endpoint(organization, release, "tessera", (service, port), published, health=health)
-        if (holder := self.tls_release(organization)) is None:
+        holder = self.tls_release(organization)
+        if holder is None:
             return endpoint
         trust = (self.locate(organization, "Secret", "tls-tls-certs"), "tls.crt")
         other_names = () if holder == release else (f"{holder}.{suffix}",)

@@ -35,7 +35,8 @@ def _read_peers(report: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tu
     """Each node that has answered, its id, and the ids of its peers."""
     for endpoint, host in _list_closed_nodes(endpoints):
         answers = () if report.probe_log is None else report.probe_log.answers(host, ADMINISTRATION_PORT)
-        if match := next(filter(None, map(_ANSWER.fullmatch, answers)), None):
+        match = next(filter(None, map(_ANSWER.fullmatch, answers)), None)
+        if match:
             yield endpoint, match["own"], [peer for peer in match["peers"].split(",") if peer]
 
 
@@ -59,7 +60,8 @@ def compare(
     here: Iterable[CheckResult] = (),
 ) -> list[CheckResult]:
     """The missing peers of the closed nodes in cluster `only`, and the managers that do not know each other."""
-    reports, here = list(reports), list(here)
+    reports = list(reports)
+    here = list(here)
     answers = [
         answer
         for report in reports

@@ -66,10 +66,12 @@ async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResu
 
     started = time.perf_counter()
     answers = {home: await run_pod(home)}
-    if problem := answers[home].problem:
+    problem = answers[home].problem
+    if problem:
         return report_pod_problem(network, home, problem)
     report = partial(CheckResult, id=TRANSACTION, cluster=home, target=sender, vantage=home)
-    if refusal := _find_value(answers[home], "refused"):
+    refusal = _find_value(answers[home], "refused")
+    if refusal:
         summary = f"a transaction was not accepted by {sender}: {refusal[:200]}"
         return report(status="failed", summary=summary, code="ledger-refused-transaction", remedy=REFUSED_REMEDY)
     answers |= {cluster: await run_pod(cluster) for cluster in readers if cluster != home}
@@ -85,7 +87,8 @@ def _judge_answers(
 ) -> CheckResult:
     """A cluster that has refused the pod does not count."""
     blocks = {cluster: _find_value(answer, "block") for cluster, answer in answers.items() if not answer.refused}
-    if missing := [cluster for cluster, block in blocks.items() if block is None]:
+    missing = [cluster for cluster, block in blocks.items() if block is None]
+    if missing:
         summary = f"a transaction sent in {home} could not be read in {', '.join(missing)} within {took:.0f} s"
         return report(status="failed", summary=summary, code="ledger-lost-transaction", remedy=LOST_REMEDY)
     summary = f"a transaction sent in {home} was read in {', '.join(blocks)} after {took:.1f} s (block {blocks[home]})"

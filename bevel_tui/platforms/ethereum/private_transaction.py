@@ -197,13 +197,15 @@ async def prove_between(
             remedy="Check whether the transaction managers are responding and are connected to each other (ledger-managers). "
             "Then read the log of the sender's manager.",
         )
-    deadline, parties = started + patience, (sender, recipient)
+    deadline = started + patience
+    parties = (sender, recipient)
     blocks = await gather_or_stop(*(_await_payload(methods, p.interface, sent, payload, deadline) for p in parties))
     took = time.perf_counter() - started
     outcomes = list(zip(parties, blocks, strict=True))
     evidence = [f"transaction {sent.transaction}"]
     evidence += [f"{party.organization}: {party.interface.url}: block {block}" for party, block in outcomes]
-    if missing := [party.organization for party, block in outcomes if block is None]:
+    missing = [party.organization for party, block in outcomes if block is None]
+    if missing:
         return report(
             status="failed",
             summary=f"{subject} was not read within {took:.0f} s by {' and '.join(missing)}",

@@ -29,7 +29,8 @@ from bevel_tui.records.checks import CheckResult
 
 MESH = "ledger-mesh"
 #: facts of `protocol` and `ledger-peers`: a node's own id, and those of its peers (`node_id`)
-NODE, PEERS = "node", "peers"
+NODE = "node"
+PEERS = "peers"
 #: the most peers of a Besu node (besu-node, p2p.maxPeers); GoQuorum allows 50
 MAX_PEERS = 25
 PEERS_REQUEST = '{"jsonrpc":"2.0","id":1,"method":"admin_peers","params":[]}'
@@ -43,7 +44,8 @@ def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     others = len(graph.nodes) - 1
     if others < 1 or not own_nodes:
         return []
-    if problems := [problem for node in own_nodes if (problem := _report_missing_peers(node, graph))]:
+    problems = [problem for node in own_nodes if (problem := _report_missing_peers(node, graph))]
+    if problems:
         return problems
     share = "all" if all(map(graph.is_connected_to_all, own_nodes)) else "most of the"
     summary = f"every node that reports its peers is connected to {share} {others} others"
@@ -80,7 +82,8 @@ class _PeerGraph:
         of the node's peers is connected to it, provided that the node is connected to most of the others, or to all such nodes."""
         if len(self.list_reported(node) or ()) >= MAX_PEERS:
             return []
-        own_id, hubs = node.facts[NODE], self._find_hubs()
+        own_id = node.facts[NODE]
+        hubs = self._find_hubs()
         near = self._peers[own_id]
         reached = {own_id, *near}
         if own_id in hubs or (len(hubs) > 1 and hubs <= near):
@@ -98,7 +101,8 @@ def is_majority(count: int, others: int) -> bool:
 
 
 def _report_missing_peers(node: CheckResult, graph: _PeerGraph) -> CheckResult | None:
-    names, others = [f"{missed.target} ({missed.cluster})" for missed in graph.list_missed(node)], len(graph.nodes) - 1
+    names = [f"{missed.target} ({missed.cluster})" for missed in graph.list_missed(node)]
+    others = len(graph.nodes) - 1
     if not names:
         return None
     more = f" and {len(names) - 2} more" if len(names) > 3 else ""
@@ -128,7 +132,8 @@ _JSON = {"Content-Type": "application/json"}
 #: bytes of a client's request with a transaction. A limit or a link that drops large packets lets small reads pass
 TRANSACTION_SIZE = 4096
 #: the newest blocks whose hashes a node reports. It also reports older ones whose number is a multiple of one of the steps
-_NEWEST, _STEPS = 8, (16, 64, 256)
+_NEWEST = 8
+_STEPS = (16, 64, 256)
 
 
 class _RpcNode(NamedTuple):
@@ -168,7 +173,8 @@ async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> Pr
     if isinstance(first, dict) and first.get("hash"):
         facts["genesis"] = str(first["hash"])
         evidence.append(f"genesis block {first['hash']}")
-    if own_id := node_id(await node.request_optional("admin_nodeInfo")):
+    own_id = node_id(await node.request_optional("admin_nodeInfo"))
+    if own_id:
         facts[NODE] = own_id
     with contextlib.suppress(ProbeError, ValueError, TypeError, KeyError):
         facts |= await _read_recent_blocks(node, block) if block else {}
@@ -194,12 +200,14 @@ async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
         {"jsonrpc": "2.0", "id": i, "method": "eth_getBlockByNumber", "params": [tag, False]} for i, tag in tags
     ]
     response = await http(*node, {}, method="POST", headers=_JSON, body=json.dumps(requests).encode())
-    current_time, answers = time.time(), json.loads(response.body)
+    current_time = time.time()
+    answers = json.loads(response.body)
     if not isinstance(answers, list):  # a single error instead of a list
         return {}
     blocks = {int(answer["result"]["number"], 16): answer["result"] for answer in answers if answer.get("result")}
     times = sorted(int(block["timestamp"], 16) for number, block in blocks.items() if number > newest - _NEWEST)
-    age, hashes = current_time - max(times), {number: block["hash"][2:18] for number, block in blocks.items()}
+    age = current_time - max(times)
+    hashes = {number: block["hash"][2:18] for number, block in blocks.items()}
     interval = max((late - early for early, late in pairwise(times)), default=0)
     # a chain that keeps its pace needs neither this request nor its libraries
     is_unlisted = age > interval + LATENESS and await _is_unlisted(node, blocks[max(blocks)].get("extraData", ""))
@@ -231,7 +239,8 @@ async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: 
     count = await node.request_number("net_peerCount", phases)
     evidence = (*target.route, f"net_peerCount {count}", f"other nodes in the network: {others}")
     facts = {"peer-count": str(count)}
-    if isinstance(peer_entries := await node.request_optional("admin_peers"), list):
+    peer_entries = await node.request_optional("admin_peers")
+    if isinstance(peer_entries, list):
         facts[PEERS] = " ".join(sorted(filter(None, map(node_id, peer_entries))))
     if count == 0 and others:
         raise ProbeError("no-peers", "the node has no peers", evidence=evidence, phases=phases)
@@ -265,13 +274,15 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
     """
     node = _RpcNode(target, trust, over_tls)
     phases: dict[str, float] = {}
-    first, age = await node.request_number("eth_blockNumber", phases), await _request_block_age(node)
+    first = await node.request_number("eth_blockNumber", phases)
+    age = await _request_block_age(node)
     times = f"block period of an idle chain: {period:g} s, or up to {pause:g} s if validators are down"
     if age is not None and _is_recent_enough(first, age, period, pause):
         summary = f"blocks are being created: the latest block ({first}) is {max(age, 0.0):.0f} s old"
         return ProbeResult(summary, (*target.route, f"eth_blockNumber {first}", times), phases)
     patience = max(min(2 * period, SELDOM), _find_remaining_pause(first, age, pause)) + 1
-    started, block = time.perf_counter(), first
+    started = time.perf_counter()
+    block = first
     while block <= first and (waited := time.perf_counter() - started) < patience:
         await asyncio.sleep(min(max(period / 10, 0.1), 1.0, patience - waited))
         block = await node.request_number("eth_blockNumber", {})

@@ -17,7 +17,10 @@ import re
 from bevel_tui.platforms.common import manifest_builders
 from bevel_tui.records.objects import MutableObject
 
-HTTP_PORT, WS_PORT, ADMINISTRATION_PORT, TOKEN_PORT = 8545, 8546, 8548, 8549
+HTTP_PORT = 8545
+WS_PORT = 8546
+ADMINISTRATION_PORT = 8548
+TOKEN_PORT = 8549
 
 #: names of patches
 RPC_PROXY = "ethereum-rpc-proxy"
@@ -29,7 +32,8 @@ LOCKED_ACCOUNT = "quorum-locked-account"
 CONTAINER = "rpc-proxy"
 IPC_FOLDER = "/ipc"
 IPC_PATH = f"{IPC_FOLDER}/node.ipc"
-TOKEN_SECRET, TOKEN_KEY = "bevel-rpc-token", "token"
+TOKEN_SECRET = "bevel-rpc-token"  # noqa: S105 - a name, not a secret
+TOKEN_KEY = "token"  # noqa: S105 - a name, not a secret
 TLS_SECRET = "bevel-rpc-tls"  # noqa: S105 - a name
 
 #: The APIs that only read and send. Those of the consensus protocols are missing, because they also cast votes.

@@ -96,7 +96,8 @@ def check_transaction_manager(network: Network) -> Iterator[PresetProblem]:
 
 def check_version(network: Network) -> Iterator[PresetProblem]:
     """The chart must be able to start the nodes. Any tag is allowed, but one that resembles a version may be mistyped."""
-    title, tag = "Besu" if isinstance(network.platform, Besu) else "GoQuorum", read_settings(network).version
+    title = "Besu" if isinstance(network.platform, Besu) else "GoQuorum"
+    tag = read_settings(network).version
     yield from report_obstacle(network, title, node_versions.find_obstacle_of(network))
     if re.search(r"[0-9]\.|\.[0-9]", tag) and not re.fullmatch(r"[0-9]+\.[0-9]+\.[0-9]+(-.+)?", tag):
         message = f"{tag} is not the version of a release of {title}, which consists of three numbers"

@@ -58,7 +58,8 @@ async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], patienc
     took = time.perf_counter() - started
     outcomes = list(zip(readers, blocks, strict=True))
     evidence = (f"transaction {transaction}", *(f"{r.cluster}: {r.url}: block {block}" for r, block in outcomes))
-    if missing := ", ".join(f"{reader.url} ({reader.cluster})" for reader, block in outcomes if block is None):
+    missing = ", ".join(f"{reader.url} ({reader.cluster})" for reader, block in outcomes if block is None)
+    if missing:
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_getTransactionReceipt", "params": [transaction]})
         command = f"curl -s -H 'Content-Type: application/json' -d '{body}' {sender.url}"
         return report(

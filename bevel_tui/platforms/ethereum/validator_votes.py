@@ -34,7 +34,8 @@ from bevel_tui.records.patches import select_patches
 from bevel_tui.records.pod_behaviour import ChartBehaviour, describe_pods, job_container
 from bevel_tui.records.steps import EarlierForm, ObjectRef, ObjectValue, ReleaseStep, Step
 
-BESU_CHART, QUORUM_CHART = "besu-propose-validator", "quorum-propose-validator"
+BESU_CHART = "besu-propose-validator"
+QUORUM_CHART = "quorum-propose-validator"
 
 
 #: (platform, consensus) -> the JSON-RPC method for a vote (Besu and GoQuorum API references)
@@ -144,7 +145,8 @@ def plan_votes(
     `locate_address` takes a namespace and a node, and returns the object and key with the node's address.
     """
     first = founder(network)
-    founding_count, wanted_count = validators_of(past.founding), validators_of(network)
+    founding_count = validators_of(past.founding)
+    wanted_count = validators_of(network)
     largest_count = max(founding_count, wanted_count, most_validators(past))
     names = [validator.name for validator in list_validators(network, first, largest_count)]
     votes: list[Step] = []

@@ -135,7 +135,8 @@ def _describe_member(place: AdoptedNamespace, channels: Iterable[str], *, is_fou
         nodes["cli"] = True
     if place.of("fabric-operations-console"):
         nodes["console"] = True
-    if users := [user for user in _list_users(peers) if _is_valid_user(user)]:
+    users = [user for user in _list_users(peers) if _is_valid_user(user)]
+    if users:
         nodes["users"] = users
     subject = next((node.text("certs.orgData.componentSubject") for node in place.of(*_NODES)), "")
     names = _find_given_names(place, channels, is_founder=is_founder)
@@ -160,7 +161,8 @@ def _find_given_names(place: AdoptedNamespace, channels: Iterable[str], *, is_fo
     names |= name_single("genesis", place.of("fabric-genesis"))
     joins = {(join.text("peer.name", "peer0"), _joined_channel(join)): join for join in place.of("fabric-channel-join")}
     for channel, peer in product(channels, peers):
-        if join := joins.get((names.get(peer, peer), channel)):
+        join = joins.get((names.get(peer, peer), channel))
+        if join:
             names |= name_single(join_name(peer, channel), [join])
     return names
 
@@ -185,11 +187,13 @@ def _is_valid_user(user: Mapping[str, object]) -> bool:
 def _list_unsupported_settings(place: AdoptedNamespace) -> Iterator[tuple[str, str]]:
     """Users that a preset cannot have, and names with which channel updates would not find the organization."""
     name = _organization_name(place)
-    if users := [str(user["name"]) for user in _list_users(place.of("fabric-peernode")) if not _is_valid_user(user)]:
+    users = [str(user["name"]) for user in _list_users(place.of("fabric-peernode")) if not _is_valid_user(user)]
+    if users:
         yield "fabric.users", f"a preset cannot describe {', '.join(users)}, so these users remain unchanged"
     ids = {node.text("peer.localMspId") for node in place.of("fabric-peernode")}
     ids |= {node.text("orderer.localMspId") for node in place.of("fabric-orderernode")}
-    if other_ids := ", ".join(sorted(ids - {"", f"{name}MSP"})):
+    other_ids = ", ".join(sorted(ids - {"", f"{name}MSP"}))
+    if other_ids:
         limit = f"bevel-tui can change this organization's channels only if its MSP is {name}MSP"
         yield "name", f"its MSP is {other_ids}, but {limit}"
 

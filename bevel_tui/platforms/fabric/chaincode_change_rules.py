@@ -22,7 +22,8 @@ def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: 
     positions = {chaincode.name: index for index, chaincode in enumerate(chaincodes(wanted))}
     effects: list[Effect] = []
     for place, chaincode in list_places(wanted):
-        index, last = positions[chaincode.name], recorded.get(place)
+        index = positions[chaincode.name]
+        last = recorded.get(place)
         committed = last and last.committed
         refusals = [*_check_policies(wanted, chaincode, committed, index)]
         if last is not None and committed is not None:
@@ -36,7 +37,8 @@ def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: 
 
 
 def _find_staying_definitions(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
-    wanted_places, wanted_names = dict(list_places(wanted)), {chaincode.name for chaincode in chaincodes(wanted)}
+    wanted_places = dict(list_places(wanted))
+    wanted_names = {chaincode.name for chaincode in chaincodes(wanted)}
     for place, chaincode in list_places(past.applied):
         is_running = chaincode.name in wanted_names or not chaincode.server_image
         if place in recorded and place not in wanted_places and is_running:
@@ -48,7 +50,8 @@ def _find_staying_definitions(past: PermanentFacts, recorded: Definitions, wante
 
 def _check_sequence(chaincode: Chaincode, committed: Definition, last: Definition, path: str) -> Iterator[Effect]:
     """`last` is the definition that was tried last, which may be committed too."""
-    name, sequence = chaincode.name, committed.sequence
+    name = chaincode.name
+    sequence = committed.sequence
     if chaincode.source is not None or not sequence:
         return
     if chaincode.sequence < sequence:
@@ -104,7 +107,9 @@ def _make_risk(chaincode: Chaincode, path: str, before: object, after: object, r
 
 
 def _describe_commit(chaincode: Chaincode, last: Definition | None) -> Iterator[Effect]:
-    name, channel, wanted = chaincode.name, chaincode.channel, define(chaincode)
+    name = chaincode.name
+    channel = chaincode.channel
+    wanted = define(chaincode)
     committed = last and last.committed
     if last is not None and last.state == "unknown" and last.sequence and last.content != wanted.content:
         sentence = (
@@ -122,7 +127,8 @@ def _describe_commit(chaincode: Chaincode, last: Definition | None) -> Iterator[
 
 
 def _describe_upgrade(chaincode: Chaincode, committed: Definition) -> Iterator[Effect]:
-    name, channel = chaincode.name, chaincode.channel
+    name = chaincode.name
+    channel = chaincode.channel
     if chaincode.init:
         sentence = (
             f"{chaincode.init[0]} is called again, on the data that {name} has on channel {channel}; "
@@ -139,7 +145,8 @@ def _describe_upgrade(chaincode: Chaincode, committed: Definition) -> Iterator[E
 def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterator[Effect]:
     holders = {collection.name: collection.organizations for collection in committed.collections}
     for collection in chaincode.collections:
-        subject, old_holders = f"collection {collection.name} of {chaincode.name}", holders.get(collection.name)
+        subject = f"collection {collection.name} of {chaincode.name}"
+        old_holders = holders.get(collection.name)
         if old_holders is None:
             sentence = f"{subject} is created for {', '.join(collection.organizations)}, and cannot be removed again"
             yield make_effect("collection-created", collection.name, sentence)
@@ -167,6 +174,7 @@ def _find_removed_servers(past: PermanentFacts, recorded: Definitions, wanted: N
             yield make_effect("calls-fail", name, sentence, "warning")
             continue
         before = {member for chaincode in former if chaincode.name == name for member in chaincode.organizations}
-        if without := sorted(before & staying - set(wanted_chaincodes[name].organizations)):
+        without = sorted(before & staying - set(wanted_chaincodes[name].organizations))
+        if without:
             sentence = f"calls of {name} will fail at the peers of {', '.join(without)}, whose server is removed"
             yield make_effect("calls-fail", name, sentence, "warning")

@@ -25,7 +25,8 @@ def check_approvers(network: Network) -> Iterator[PresetProblem]:
     participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
     for i, chaincode in enumerate(names.chaincodes(network)):
         path: YamlPath = ("platform", "chaincodes", i)
-        if channel_problems := list(_check_channels(chaincode, participants_by_channel, path)):
+        channel_problems = list(_check_channels(chaincode, participants_by_channel, path))
+        if channel_problems:
             yield from channel_problems
             continue
         yield from _check_members(

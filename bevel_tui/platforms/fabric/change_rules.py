@@ -55,7 +55,8 @@ _ORDERERS_OF_CHANNELS = (
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """The refusals, then what happens to the channels and the chaincodes."""
-    facts, (planned, planner) = read_facts(past), plan_changes(past, wanted)
+    facts = read_facts(past)
+    (planned, planner) = plan_changes(past, wanted)
     manual_changes = find_manual_changes(past, wanted)
     yield from check_version(past, wanted)
     yield from check_state_database(past, wanted)
@@ -87,13 +88,16 @@ def _make_refusal(channel: str, code: str, before: str, after: str, reason: str)
 
 def _check_msp_ids(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """An id stays with its organization. The preset of an adopted one may come to state the id that it has."""
-    former_ids, ids = {**facts.msp_ids, **list_stated_ids(past.applied)}, list_stated_ids(wanted)
+    former_ids = {**facts.msp_ids, **list_stated_ids(past.applied)}
+    ids = list_stated_ids(wanted)
     with_keys = list_organizations_with_keys(past)
     known_names = with_keys | {update.organization for update in facts.updates}
     owners = {find_msp_id(former_ids, name): name for name in sorted(known_names)}
     for index, organization in enumerate(wanted.organizations):
-        name, path = organization.name, f"organizations[{index}].fabric.msp_id"
-        former, msp = find_msp_id(former_ids, name), find_msp_id(ids, name)
+        name = organization.name
+        path = f"organizations[{index}].fabric.msp_id"
+        former = find_msp_id(former_ids, name)
+        msp = find_msp_id(ids, name)
         if name in with_keys and former != msp and organization.state == "new":
             yield Effect(
                 path, former, msp, "found", GENESIS, f"the channels and their blocks identify {name} by this id"
@@ -117,13 +121,15 @@ def _check_users(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -
         if "closed" not in (organization.exposure, past.joined.get(name, organization).exposure):
             sentence = f"{name} is open, so a revoked user can enrol again until you run `bevel-tui close`"
             yield make_effect("revocation-incomplete", name, sentence, "warning")
-        if missed := ", ".join(channel for channel in unmanaged if name in facts.list_members(channel)):
+        missed = ", ".join(channel for channel in unmanaged if name in facts.list_members(channel))
+        if missed:
             sentence = f"channels that are no longer in the preset still accept revoked users of {name}: {missed}"
             yield make_effect("revocation-incomplete", name, sentence, "warning")
 
 
 def _describe_revocations(organization: Organization, former: Mapping[str, Mapping[str, str]]) -> Iterator[Effect]:
-    name, users = organization.name, list_users(organization)
+    name = organization.name
+    users = list_users(organization)
     for user, attributes in former.items():
         if users.get(user) != attributes:
             fate = "gets new keys with other attributes" if user in users else "loses access"
@@ -136,7 +142,8 @@ def _check_orderer_counts(past: PermanentFacts, facts: ChannelHistory, wanted: N
     owners_by_channel = _list_consenter_owners(facts, wanted)
     founding_owners = [owner_of(orderer) for orderer in list_orderers(past.founding)]
     for index, organization in enumerate(wanted.organizations):
-        name, count = organization.name, fabric_roles(organization).orderers
+        name = organization.name
+        count = fabric_roles(organization).orderers
         counts = [owners.count(name) for owners in owners_by_channel.values()] or [founding_owners.count(name)]
         can_update = count > 0 and not has_system_channel(wanted)
         if set(counts) == {count} or (can_update and 0 not in counts):
@@ -178,7 +185,8 @@ def _check_member_keys(
 
 def _check_consortium(past: PermanentFacts, channel: str, participants: Sequence[str]) -> Iterator[Effect]:
     """2.2: a new channel can contain only members of the system channel's consortium."""
-    if lacking := [name for name in participants if name not in channels(past.founding)[0].participants]:
+    lacking = [name for name in participants if name not in channels(past.founding)[0].participants]
+    if lacking:
         reason = (
             f"{', '.join(lacking)} joined after the genesis was created: with Fabric 2.2, a new channel can include "
             "only members of the system channel's consortium. Create the channel with only consortium members, "
@@ -189,8 +197,10 @@ def _check_consortium(past: PermanentFacts, channel: str, participants: Sequence
 
 def _describe_unsigned(past: PermanentFacts, unsigned: UnsignedUpdate) -> Iterator[Effect]:
     """A join without a majority is refused. A removal is left out, and the run that asks for it says so."""
-    update, voters = unsigned.update, ", ".join(unsigned.voters)
-    name, channel = update.organization, update.channel
+    update = unsigned.update
+    voters = ", ".join(unsigned.voters)
+    name = update.organization
+    channel = update.channel
     signers = ", ".join(update.signers) or "nobody"
     lack = f"{count_majority(len(unsigned.voters))} of {voters} must sign, and only {signers} can"
     if update.joins:
@@ -249,7 +259,9 @@ def _describe_batches(past: PermanentFacts, wanted: Network) -> Iterator[Effect]
 
 
 def _describe_update(update: Update) -> Effect:
-    name, channel, orderer = update.organization, update.channel, update.orderer
+    name = update.organization
+    channel = update.channel
+    orderer = update.orderer
     if orderer and update.joins:
         return make_effect("consenter-joins", name, f"{orderer} of {name} becomes a consenter of channel {channel}")
     if orderer:

@@ -149,7 +149,9 @@ class UpdatePlanner:
         self.unsigned: list[UnsignedUpdate] = []
         #: prepared updates that the network does not need any more
         self.withdrawn: list[Update] = []
-        self._network, self._leaving, self._returning = network, leaving, returning
+        self._network = network
+        self._leaving = leaving
+        self._returning = returning
         self._used_numbers = used_numbers or {}
         self._staying = {organization.name: organization for organization in network.organizations}
         for update in updates:

@@ -16,9 +16,11 @@ from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import describe_pods, init_container, job_container
 from bevel_tui.records.steps import ReleaseStep
 
-CHART, VERSION = "bevel-channel-update", "1.0.0"
+CHART = "bevel-channel-update"
+VERSION = "1.0.0"
 #: data key of the ConfigMaps with an update, and its value if there is nothing left to do
-UPDATE_KEY, NOTHING = "update_base64", "none"
+UPDATE_KEY = "update_base64"
+NOTHING = "none"
 
 behaviours = {
     CHART: describe_pods(
@@ -32,7 +34,8 @@ behaviours = {
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     """All objects of the chart."""
     chart = FabricChart(step)
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     inputs = _list_inputs(chart)
     mounts = {"admin-msp": "/crypto/msp", "orderer-ca": "/orderer/tls", "package-manager": "/scripts", "work": "/work"}
     mounts |= {volume["name"]: f"/{volume['name']}" for volume in inputs}
@@ -43,7 +46,9 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         manifest_builders.empty("work"),
         *inputs,
     ]
-    makes, submits, joins = chart.on("update.makes"), chart.on("update.submits"), chart.on("update.joins")
+    makes = chart.on("update.makes")
+    submits = chart.on("update.submits")
+    joins = chart.on("update.joins")
     script = make_script(makes=makes, submits=submits, joins=joins, subject=_find_subject(chart)).splitlines()
     env = _list_variables(chart)
     update = manifest_builders.container("channel-update", chart.tools_image, script=script, env=env, mounts=mounts)
@@ -81,7 +86,9 @@ def _list_inputs(chart: FabricChart) -> list[MutableObject]:
 
 
 def _list_variables(chart: FabricChart) -> dict[str, str]:
-    orderer, leaver, batch = chart.text("update.orderer"), chart.text("update.leaver"), chart.text("update.batch")
+    orderer = chart.text("update.orderer")
+    leaver = chart.text("update.leaver")
+    batch = chart.text("update.batch")
     host, _, port = orderer.partition(":")
     variables = {
         "CHANNEL_NAME": chart.text("update.channel"),

@@ -159,7 +159,8 @@ def _escape_character(character: re.Match[str]) -> str:
 def ingresses(chart: FabricChart, grpc: int) -> list[MutableObject]:
     if chart.proxy != "haproxy":
         return []
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     zone = f"{namespace}.{chart.suffix}"
     proxy_routes = [] if NO_GRPC_WEB in chart.step.patches else [(f"{release}-proxy.{zone}", release, 7443)]
     ingress = chart.build_ingress(release, (f"{release}.{zone}", release, grpc), *proxy_routes, passthrough=True)

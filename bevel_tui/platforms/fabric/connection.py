@@ -43,7 +43,9 @@ def _make_profile(
     [hyperledger-fabric.readthedocs.io, Common Connection Profile; version 1.0.0]
     """
     name = organization.name
-    orderers, peers, authorities = {}, {}, {}
+    orderers = {}
+    peers = {}
+    authorities = {}
     for endpoint in _select_endpoints(endpoints, "fabric-grpc", "fabric-ca"):
         is_own = endpoint.organization == name
         if endpoint.probe == "fabric-ca":

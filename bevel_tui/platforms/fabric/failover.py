@@ -7,7 +7,8 @@ channel update, and they work beside nodes that lack them. The preset's `env` ov
 from __future__ import annotations
 
 #: names of patches
-ORDERER_TIMERS, PEER_TIMERS = "fabric-orderer-timers", "fabric-peer-timers"
+ORDERER_TIMERS = "fabric-orderer-timers"
+PEER_TIMERS = "fabric-peer-timers"
 
 #: A leader that stops names no successor, and an election begins after 10 to 20 ticks. A channel's own tick is 500ms.
 #: [fabric: orderer/consensus/etcdraft/consenter.go]
@@ -30,4 +31,5 @@ PEER_VARIABLES = {
 #: Seconds for which a node serves its open connections after Kubernetes has asked it to stop. A budget lets the next
 #: node go as soon as the last one is ready, but the others reach that one only later: gRPC pauses between its attempts
 #: for up to 0.6 of the time without a connection, and gossip needs some rounds. The grace period is 30 s.
-ORDERER_STOP_DELAY, PEER_STOP_DELAY = 20, 15
+ORDERER_STOP_DELAY = 20
+PEER_STOP_DELAY = 15

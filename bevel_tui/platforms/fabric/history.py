@@ -194,7 +194,8 @@ def _forget_channels(ledger: ChannelHistory, names: set[str]) -> ChannelHistory:
 
 def settle(past: PermanentFacts, releases: Releases) -> ChannelHistory:
     """The history with what has really happened. `releases` are those of the past's plan, by step id."""
-    ledger, first = _presume(past), founder(past.applied)
+    ledger = _presume(past)
+    first = founder(past.applied)
     genesis = releases_by_role(past.applied, first)["genesis"][0].name
     # without the releases, nothing tells which plans of an earlier version have failed
     is_unseen = channels_of(past).is_presumed and not _find(past, releases, first, genesis).values
@@ -264,7 +265,8 @@ def _settle_definitions(past: PermanentFacts, releases: Releases, definitions: D
     }
     settled: dict[str, Definition] = {}
     for place, tried in definitions.items():
-        commit, first_call = jobs.get(("fabric-chaincode-commit", place)), jobs.get(("fabric-chaincode-invoke", place))
+        commit = jobs.get(("fabric-chaincode-commit", place))
+        first_call = jobs.get(("fabric-chaincode-invoke", place))
         if tried.state == "done" or (channels_of(past).is_presumed and commit is None):
             settled[place] = replace(tried, state="done")
         elif definition := committed.settle_definition(tried, commit or _UNSEEN, channels_of(past).msp_ids):

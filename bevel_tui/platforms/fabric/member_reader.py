@@ -23,7 +23,8 @@ if TYPE_CHECKING:
     from bevel_tui.records.network import Network, Organization
 
 #: the fields of a ConfigGroup
-_GROUPS, _VALUES = 2, 3
+_GROUPS = 2
+_VALUES = 3
 
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:

@@ -23,7 +23,8 @@ _ADVICE = "first reduce the number of orderers in the organization that is leavi
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Two lists for each channel: the one that must accept the updates, and the one after them."""
-    facts, (planned, planner) = read_facts(past), plan_changes(past, wanted)
+    facts = read_facts(past)
+    (planned, planner) = plan_changes(past, wanted)
     signers = {organization.name for organization in past.add_leaving(wanted).organizations}
     updated_channels = _list_updated_channels(planned, planner)
     for channel in (channel.name for channel in channels(wanted) if channel.name in facts.participants):

@@ -38,7 +38,8 @@ def plan_steps(network: Network, planned: Sequence[Step]) -> Iterator[ReleaseSte
     for organization in network.organizations:
         nodes = [step for step in all_nodes if step.organization == organization.name]
         targets = monitoring_chart.find_targets(network, organization, nodes, PORTS, rendered)
-        if step := monitoring_chart.build_step(network, organization, CHART, nodes, targets, ledger):
+        step = monitoring_chart.build_step(network, organization, CHART, nodes, targets, ledger)
+        if step:
             step = monitoring_chart.add_verdict_facts(step, spanningChannels=_list_spanning_channels(network))
             yield monitoring_chart.finish_step(step, build_manifests(step))
 
@@ -60,8 +61,10 @@ def build_rules(values: JsonView) -> list[MutableObject]:
     """The rules about the whole ledger. They are equal for all organizations, so Alertmanager sends each alert once."""
     nodes = select_network(values)
     height = f"ledger_blockchain_height{nodes}"
-    active, size = f"consensus_etcdraft_active_nodes{nodes}", f"consensus_etcdraft_cluster_size{nodes}"
-    leads, peers = f"consensus_etcdraft_is_leader{nodes}", f"gossip_membership_total_peers_known{nodes}"
+    active = f"consensus_etcdraft_active_nodes{nodes}"
+    size = f"consensus_etcdraft_cluster_size{nodes}"
+    leads = f"consensus_etcdraft_is_leader{nodes}"
+    peers = f"gossip_membership_total_peers_known{nodes}"
     sent = alert_rules.select(bevel_network=values["network"])[:-1] + ',status=~"SUCCESS|SERVICE_UNAVAILABLE"}'
     orderers = alert_rules.select(bevel_network=values["network"], bevel_role="orderer")
     known = f"max by (bevel_network, bevel_organization, bevel_node) (max_over_time(up{orderers}[1d]))"
@@ -111,7 +114,8 @@ def build_rules(values: JsonView) -> list[MutableObject]:
 
 
 def _build_verdict_rules(values: JsonView) -> Iterator[MutableObject]:
-    if names := values["verdict"]["spanningChannels"]:
+    names = values["verdict"]["spanningChannels"]
+    if names:
         selector = f'{select_network(values)[:-1]},channel=~"{"|".join(names)}"}}'
         yield alert_rules.build_partition_rule(
             f"gossip_membership_total_peers_known{selector}", "bevel_network, channel"
@@ -132,7 +136,8 @@ def build_dashboard(values: JsonView) -> MutableObject:
     """The dashboard of the network."""
     network = values["network"]
     nodes = f'{{bevel_network="{network}",{CLUSTERS}}}'
-    height, node = f"ledger_blockchain_height{nodes}", "{{bevel_cluster}} {{bevel_node}} {{channel}}"
+    height = f"ledger_blockchain_height{nodes}"
+    node = "{{bevel_cluster}} {{bevel_node}} {{channel}}"
     transactions = f"sum by (bevel_node, channel) (rate(ledger_transaction_count{nodes}[5m]))"
     panels = (
         Panel("Height", height, legend=node),

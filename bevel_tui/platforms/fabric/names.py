@@ -112,7 +112,8 @@ def _list_joins(network: Network, organization: Organization) -> Iterator[NamedR
     peers = [f"peer{i}" for i in range(fabric_roles(organization).peers)]
     joined = [(i, one.name) for i, one in enumerate(channels(network)) if organization.name in one.participants]
     for index, ((position, channel), peer) in enumerate(product(joined, peers)):
-        name, path = join_name(peer, channel), _channel_path(network, position)
+        name = join_name(peer, channel)
+        path = _channel_path(network, position)
         yield NamedRelease(name, "join", "fabric-channel-join", index, peer=peer, channel=channel, declared_at=path)
 
 

@@ -120,7 +120,8 @@ def _check_participants(channel: Channel, peer_counts: Mapping[str, int], path: 
 
 
 def _check_consortium(first: Channel, channel: Channel, path: YamlPath) -> Iterator[PresetProblem]:
-    if lacking := sorted(set(channel.participants) - set(first.participants)):
+    lacking = sorted(set(channel.participants) - set(first.participants))
+    if lacking:
         yield error(
             "channel-consortium",
             (*path, "participants"),

@@ -87,7 +87,9 @@ def _read_port(node: InstalledRelease) -> int:
 
 def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
     """Describe an organization by the identities whose keys it has."""
-    name, identities, stewards = place.organization, _read_identities(place), place.of("indy-node")
+    name = place.organization
+    identities = _read_identities(place)
+    stewards = place.of("indy-node")
     return AdoptedMember(
         place=place,
         name=name,
@@ -103,10 +105,12 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
 
 def _list_unknown_settings(place: AdoptedNamespace) -> Iterator[tuple[str, str]]:
     """What a preset cannot say about an organization, by the key below the organization."""
-    identities, nodes = _read_identities(place), place.of("indy-node")
+    identities = _read_identities(place)
+    nodes = place.of("indy-node")
     for role in ("trustee", "endorser"):
         required = f"{place.organization}-{role}"
         if identities.get(role) not in (None, "", required):
             yield f"indy.{role}", f"its name is {identities[role]}, but registration requires the name {required}"
-    if apart := [node.name for node in nodes if node.value("settings.client.externalPort") != _read_port(node) + 1]:
+    apart = [node.name for node in nodes if node.value("settings.client.externalPort") != _read_port(node) + 1]
+    if apart:
         yield "release_ports", f"the client port of {', '.join(apart)} does not directly follow the p2p port"

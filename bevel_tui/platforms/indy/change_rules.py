@@ -19,7 +19,8 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
         was = indy_roles(joined) if joined is not None else IndyRoles()
         roles = indy_roles(organization)
         for field in ("trustee",) if joined is None else ("trustee", "stewards", "endorser"):
-            old_value, new_value = getattr(was, field), getattr(roles, field)
+            old_value = getattr(was, field)
+            new_value = getattr(roles, field)
             if new_value > old_value:
                 yield Effect(
                     f"organizations[{index}].indy.{field}",

@@ -7,7 +7,8 @@ import base64
 #: the alphabets of RFC 1924, which Python uses, and of ZeroMQ (RFC 32/Z85)
 _B85 = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz!#$%&()*+-;<=>?@^_`{|}~"
 _Z85 = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#"
-_TO_Z85, _FROM_Z85 = str.maketrans(_B85, _Z85), str.maketrans(_Z85, _B85)
+_TO_Z85 = str.maketrans(_B85, _Z85)
+_FROM_Z85 = str.maketrans(_Z85, _B85)
 #: the field of Curve25519 (RFC 7748, 4.1)
 _P = 2**255 - 19
 

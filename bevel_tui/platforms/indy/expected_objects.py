@@ -135,7 +135,8 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
     if chart.on("settings.removeGenesisOnDelete", True):
         commands = [f"kubectl delete configmap --namespace {namespace} {name}" for name in GENESIS]
     cleanup = manifest_builders.container("genesis-cleanup", image, script=commands)
-    labels, script = _pod_labels(chart, "indy-genesis-job", "genesis-job"), _genesis_script(chart, trustees, secondary)
+    labels = _pod_labels(chart, "indy-genesis-job", "genesis-job")
+    script = _genesis_script(chart, trustees, secondary)
     return [
         *objects,
         _make_cleanup_hook(chart, "genesis-cleanup", cleanup, [], backoff=5),
@@ -175,7 +176,8 @@ def _genesis_script(chart: Chart, trustees: Sequence[JsonView], secondary: bool)
 
 
 def _make_node(chart: Chart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     ports = {
         f"indy-node-{side}": (
             chart.value(f"settings.{side}.port", inner),
@@ -285,7 +287,8 @@ def _make_routes(chart: Chart, ports: Mapping[str, tuple[int, int]]) -> list[Mut
 
 
 def _make_registration(chart: Chart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     identity = chart.text("newIdentity.name", "university-endorser")
     admin = chart.text("admin", "authority-trustee")
     genesis = f"/var/lib/indy/genesis/{chart.text('network', 'bevel')}/{GENESIS['ptg']}"

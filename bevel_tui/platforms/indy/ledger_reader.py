@@ -19,7 +19,8 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
 from bevel_tui.records.network import Network
 
 #: seconds between two questions for the next transaction, and between two for the size of a node's ledger
-_NEXT, _SIZES = 1.0, 5
+_NEXT = 1.0
+_SIZES = 5
 #: the newest transactions of each ledger among which an id is searched
 _SEARCHED = 100
 
@@ -79,7 +80,8 @@ async def _follow_node(
     """Yield the number of the newest transaction in each ledger of a node, when it changes."""
     reported: dict[str, NodeHeight] = {}
     while True:
-        seen_entries, problem = pool.entries, ""
+        seen_entries = pool.entries
+        problem = ""
         for ledger in ledgers:
             size = None
             if not problem:  # a silent node is asked once in each round
@@ -128,7 +130,8 @@ async def _follow_ledger(pool: _Pool, ledger: str, query: LedgerQuery) -> AsyncG
 
 async def _find_first(pool: _Pool, ledger: str, newest: int, since: float) -> int:
     """The first transaction of this time or later. Those of the genesis have no time."""
-    earlier, later = 0, newest + 1
+    earlier = 0
+    later = newest + 1
     while later - earlier > 1:
         middle = (earlier + later) // 2
         entry = read_entry(ledger, await pool.ask(ledger, middle), {})

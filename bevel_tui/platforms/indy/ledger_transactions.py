@@ -55,9 +55,11 @@ def read_entry(ledger: str, answer: Mapping[str, object], organizations: Mapping
     document = JsonView(answer).part("data")
     if "txn" not in document:
         return None
-    transaction, about = document.part("txn"), document.part("txnMetadata")
+    transaction = document.part("txn")
+    about = document.part("txnMetadata")
     number = about.number("seqNo") or int(JsonView(answer)["seqNo"])
-    sender, content = transaction.text("metadata", "from"), transaction.part("data")
+    sender = transaction.text("metadata", "from")
+    content = transaction.part("data")
     kind = _TYPES.get(str(transaction.get("type")), f"type {transaction.get('type')}")
     time = about.get("txnTime")
     entry = LedgerTransaction(

@@ -42,7 +42,8 @@ from bevel_tui.records.steps import (
     Step,
 )
 
-behaviours, manifests = BEHAVIOURS, expected_objects.manifests
+behaviours = BEHAVIOURS
+manifests = expected_objects.manifests
 
 #: patches that releases of version 0.1.0 do not have
 _LATER_PATCHES = frozenset({KEYS_OF_ONE_RUN, REGISTERED_ONCE})
@@ -158,7 +159,8 @@ class _IndyPlanner(NetworkPlanner):
 
     def keys(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         """The keys of all identities of an organization. It is the namespace's first release."""
-        name, roles = organization.name, indy_roles(organization)
+        name = organization.name
+        roles = indy_roles(organization)
         stewards = self.stewards(organization)
         trustee, endorser = (
             f"{name}-{role}" if has else "" for role, has in (("trustee", roles.trustee), ("endorser", roles.endorser))
@@ -250,7 +252,8 @@ class _IndyPlanner(NetworkPlanner):
             "removeGenesisOnDelete": False,
             "secondaryGenesis": not primary,
         }
-        needs, products = [self.of_role(organization, "keys")], []
+        needs = [self.of_role(organization, "keys")]
+        products = []
         if primary:
             founders = [owner for owner in network.organizations if self.in_genesis(owner)]
             settings["trustees"] = [self.trustee(owner) for owner in founders if indy_roles(owner).trustee]
@@ -286,7 +289,8 @@ class _IndyPlanner(NetworkPlanner):
     # ------------------------------------------------------------ stewards
 
     def steward(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
-        network, founder = self.network, self.in_genesis(organization)
+        network = self.network
+        founder = self.in_genesis(organization)
         everything = self.global_values(organization, proxy={"provider": network.gateway.type})
         sides = {
             side: {"publicIp": self.public_ip(organization), "port": inner, "externalPort": outer}

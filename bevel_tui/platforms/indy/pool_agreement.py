@@ -17,7 +17,12 @@ POOL = "ledger-pool"
 #: facts of `protocol`: number of transactions, their root hash, the time of the pool's signature (Unix time), the
 #: number of nodes that signed, the signature's age in seconds, and the time of the request (seconds of this machine's
 #: clock)
-SIZE, ROOT, SIGNED, SIGNERS, AGE, ASKED = "transactions", "root", "signed-at", "signers", "signed-age", "asked-at"
+SIZE = "transactions"
+ROOT = "root"
+SIGNED = "signed-at"
+SIGNERS = "signers"
+AGE = "signed-age"
+ASKED = "asked-at"
 #: seconds until a transaction has reached every node
 SPREADS = 2.0
 #: seconds after which an idle pool must have signed again, even if two rounds are lost [plenum:

@@ -14,7 +14,9 @@ from bevel_tui.platforms.indy.pool_agreement import SIZE, read_facts
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, connected
 
 #: ZMTP's signature, the first bytes of both sides [rfc.zeromq.org/spec/23, Greeting]
-_SIGNATURE, _FIRST, _LAST = 10, 0xFF, 0x7F
+_SIGNATURE = 10
+_FIRST = 0xFF
+_LAST = 0x7F
 
 
 async def zmq_greeting(target: Target) -> ProbeResult:
@@ -37,7 +39,8 @@ async def zmq_greeting(target: Target) -> ProbeResult:
 
 
 #: GET_TXN [plenum: common/constants.py], and the identifier for reading without an identity [indy-sdk: domain/did.rs]
-_GET_TXN, _ANYBODY = "3", "LibindyDid111111111111"
+_GET_TXN = "3"
+_ANYBODY = "LibindyDid111111111111"
 
 
 async def pool_member(target: Target, verkey: str) -> ProbeResult:
@@ -77,7 +80,8 @@ async def request_transaction(
     with zmq.asyncio.Context() as context, context.socket(zmq.DEALER) as socket:
         socket.linger = 0
         public, secret = zmq.curve_keypair()
-        socket.curve_publickey, socket.curve_secretkey = public, secret
+        socket.curve_publickey = public
+        socket.curve_secretkey = secret
         # nodes ignore a name that is not text [plenum: stp_zmq/zstack.py]
         socket.identity = public
         socket.curve_serverkey = z85(curve_public(decode(verkey))).encode()

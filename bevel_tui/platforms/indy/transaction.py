@@ -31,7 +31,8 @@ if TYPE_CHECKING:
     from bevel_tui.records.network import Network, Organization
 
 #: values of the pods' role label
-WRITE, READ = "indy-write", "indy-read"
+WRITE = "indy-write"
+READ = "indy-read"
 
 #: mount paths in the pods, which the scripts contain too
 ADMIN = "/data/admin"
@@ -60,7 +61,8 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
     )
     started = time.perf_counter()
     written = await pods.run(_make_command(network, trustee, WRITE, _WRITE, (did, verkey), secrets))
-    if problem := written.problem:
+    problem = written.problem
+    if problem:
         return report_pod_problem(network, trustee.cluster, problem)
     if not any("Nym request has been sent to Ledger." in line for line in written.lines):
         return _make_result(
@@ -90,7 +92,9 @@ def _judge_answers(
 ) -> CheckResult:
     """The result from the readers' answers by cluster. A cluster that has refused the pod does not count."""
     did, verkey = identity
-    evidence, found_in, missing = [f"identity {did}"], [], []
+    evidence = [f"identity {did}"]
+    found_in = []
+    missing = []
     for cluster, answer in answers.items():
         if answer.refused:
             evidence.append(f"{cluster}: {answer.refused}")

@@ -20,13 +20,15 @@ from bevel_tui.records.steps import ObjectRef, Step
 
 def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     """All steps of a network with that past, except the gateways'."""
-    first, founding_count = founder(network), validators_of(past.founding)
+    first = founder(network)
+    founding_count = validators_of(past.founding)
     namespace = namespace_of(network, first)
     later_nodes = list_validators(network, first, validators_of(network))[founding_count:]
     nodes_by_step = {identify_release(network, first, node.name): node.name for node in later_nodes}
     planned: list[Step] = []
     for step in plan_with_first_genesis(planner.steps, network, past, ports):
-        if node := nodes_by_step.get(step.id):
+        node = nodes_by_step.get(step.id)
+        if node:
             # the hook of a node outside the genesis would create empty keys
             keys = plan_keys(network, first, node, keys_name(node, namespace))
             keys = replace(keys, id=secret_id(first.cluster, namespace, keys.name))

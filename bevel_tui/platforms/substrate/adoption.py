@@ -39,13 +39,15 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
             f"there is no substrate-genesis release in {place_names}; add the context of the organization that has it"
         )
     nodes = list_installed(places, "substrate-node")
-    if old := [node.name for node in nodes if _find_key_release(node) == node.name]:
+    old = [node.name for node in nodes if _find_key_release(node) == node.name]
+    if old:
         raise ValueError(
             f"{', '.join(old)} created their own keys, as in Bevel before v1.3.0, but a preset uses a separate release for the keys of "
             "each node"
         )
     settings, unknown = choose_version(nodes, "image.tag")
-    if chain := founder.of("substrate-genesis")[0].text("chain"):
+    chain = founder.of("substrate-genesis")[0].text("chain")
+    if chain:
         settings["chain"] = chain
     members = [_describe_member(place) for place in put_first(founder, places)]
     return Description(platform=settings, members=members, unknown=unknown)

@@ -28,7 +28,8 @@ def read(reading: YamlReading) -> ImportedPlatform:
     """Read the settings of a Substrate network."""
     config = reading.network.get("config")
     part = ImportedPlatform({"type": "substrate"}, "substrate", {}, founds=_has_validators)
-    version, image = reading.network.text("version"), config.text("node_image", IMAGE)
+    version = reading.network.text("version")
+    image = config.text("node_image", IMAGE)
     if image.rsplit("/", maxsplit=1)[-1] != IMAGE:
         config.get("node_image").note(
             "changed",
@@ -60,11 +61,14 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
     for peer in organization.get("services").items("peers"):
         kind = peer.text("type", "member")
         if kind in VALIDATORS:
-            role, count = "validator", "validators"
+            role = "validator"
+            count = "validators"
         elif kind in ("ipfs", "ipfs-bootnode"):
-            role, count = "ipfs", "ipfs"
+            role = "ipfs"
+            count = "ipfs"
         else:
-            role, count = "member", "members"
+            role = "member"
+            count = "members"
         part.names[name, role, counts[count]] = peer.get("name")
         ports = peer.get("ipfs") if role == "ipfs" else peer.get("p2p")
         part.ports[name, role, counts[count]] = ports.get("ambassador")

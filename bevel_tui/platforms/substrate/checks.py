@@ -23,9 +23,11 @@ _ADMIN_PORTS = {
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
     results = list(results)
-    if healthy := [result for result in results if result.id == probes.HEALTH and result.status == "ok"]:
+    healthy = [result for result in results if result.id == probes.HEALTH and result.status == "ok"]
+    if healthy:
         yield f"all {len(healthy)} nodes have peers and are in sync"
-    if finalized := [int(result.facts["finalized"]) for result in results if "finalized" in result.facts]:
+    finalized = [int(result.facts["finalized"]) for result in results if "finalized" in result.facts]
+    if finalized:
         yield f"new blocks are being finalized (latest: {min(finalized)})"
 
 

@@ -33,11 +33,13 @@ INIT = "ipfs-init"
 
 #: patch: a node reads its keys and the genesis from these folders, not through the API
 MOUNTED_KEYS = "substrate-mounted-keys"
-KEYS_FOLDER, GENESIS_FOLDER = "/node-keys", "/genesis"
+KEYS_FOLDER = "/node-keys"
+GENESIS_FOLDER = "/genesis"
 #: patch: the data key with the phrase of the chain's sudo key is in this Secret, not in the genesis' ConfigMap
 SUDO_IN_SECRET = "substrate-sudo-in-secret"  # noqa: S105 - a patch's name
 BASE58_WITH_JQ = "substrate-base58-with-jq"
-SUDO_KEY, SUDO_SECRET = "sudoKeygenOutput", "substrate-sudo"
+SUDO_KEY = "sudoKeygenOutput"
+SUDO_SECRET = "substrate-sudo"  # noqa: S105 - a name, not a secret
 
 
 def keys_secret(release: str) -> str:
@@ -61,8 +63,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def _make_keys(chart: Chart) -> list[MutableObject]:
-    release, image = chart.release, chart.text("node.image", IMAGE)
-    member, validator = chart.text("node.isMember", "false"), chart.text("node.isValidator", "false")
+    release = chart.release
+    image = chart.text("node.image", IMAGE)
+    member = chart.text("node.isMember", "false")
+    validator = chart.text("node.isValidator", "false")
     script = [
         "command=./dscp-node",
         f'if [[ {member} == true ]]; then generate_nodekey "member"; fi',
@@ -142,7 +146,8 @@ def _genesis_script(chart: Chart) -> list[str]:
 
 
 def _make_node(chart: Chart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     name = node_name(release)
     selector = {
         "name": "substrate-node",
@@ -167,7 +172,8 @@ def _make_node(chart: Chart) -> list[MutableObject]:
 
 
 def _node_set(chart: Chart, name: str, selector: dict[str, str]) -> MutableObject:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     labels = {**selector, "chain": chart.text("node.chain", "inteli"), "release": release}
     mounts = {"keystore": "/secrets", "chain-data": "/data", **PACKAGES_MOUNT}
     volumes = [manifest_builders.empty("keystore"), shared_charts.packages_volume()]
@@ -244,7 +250,8 @@ def _make_routes(chart: Chart, name: str, port: str, service: str) -> list[Mutab
 
 
 def _make_ipfs_node(chart: Chart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     config = {
         "healthCheckPollPeriod": "30000",
         "healthCheckTimeout": "2000",
@@ -285,7 +292,8 @@ def _ipfs_service(name: str, chart: Chart, port: int) -> MutableObject:
 
 
 def _ipfs_set(chart: Chart) -> MutableObject:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     data = {"ipfs-data": "/ipfs"}
     settings = ("nodeHost", "healthCheckPort", "ipfsCommand", "ipfsArgs")
     variables = ("NODE_HOST", "PORT", "IPFS_EXECUTABLE", "IPFS_ARGS")
@@ -317,7 +325,8 @@ def _ipfs_set(chart: Chart) -> MutableObject:
         env=[{"name": "MOUNT_PATH", "value": "/ipfs"}, *vault],
         mounts={**data, **PACKAGES_MOUNT},
     )
-    volumes, pull_secret = [shared_charts.packages_volume()], secrets[0] if secrets else None
+    volumes = [shared_charts.packages_volume()]
+    pull_secret = secrets[0] if secrets else None
     template = manifest_builders.pod(
         {"name": release}, chart.account, [node], init=[configure, print_id], volumes=volumes, pull_secret=pull_secret
     )

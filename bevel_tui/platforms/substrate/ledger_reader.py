@@ -86,7 +86,8 @@ async def _follow_cluster(
 def parse_block(name: str, answer: JsonView) -> LedgerBlock:
     """The block with the hash `name` from the result of `chain_getBlock`. Raises ValueError, KeyError or TypeError."""
     block = answer["block"]
-    header, extrinsics = block["header"], [str(extrinsic) for extrinsic in block["extrinsics"]]
+    header = block["header"]
+    extrinsics = [str(extrinsic) for extrinsic in block["extrinsics"]]
     times = [
         int.from_bytes(bytes.fromhex(match[1]), "little") / 1000 for e in extrinsics if (match := _TIME.fullmatch(e))
     ]

@@ -41,7 +41,8 @@ async def _ask_node(network: Network, access: ContractAccess, endpoint: Endpoint
     try:
         async with access.forward_port(endpoint.cluster, namespace, pod, RPC_PORT) as port:
             target = Target("localhost", port, "127.0.0.1", Dialer(), network.probe.timeout)
-            headers, body = {"Content-Type": "application/json"}, json.dumps(calls).encode()
+            headers = {"Content-Type": "application/json"}
+            body = json.dumps(calls).encode()
             response = await http(target, None, False, {}, method="POST", headers=headers, body=body)
         results = {answer["id"]: answer["result"] for answer in json.loads(response.body)}
         return int(results[0]["number"], 16), decode_keys(results[1])

@@ -13,15 +13,15 @@ from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, with_pr
 from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles
 from bevel_tui.records.network import Network, Organization
 
-KEYS_CHART, GENESIS_CHART, NODE_CHART, IPFS_CHART = (
-    "substrate-key-gen",
-    "substrate-genesis",
-    "substrate-node",
-    "dscp-ipfs-node",
-)
+KEYS_CHART = "substrate-key-gen"
+GENESIS_CHART = "substrate-genesis"
+NODE_CHART = "substrate-node"
+IPFS_CHART = "dscp-ipfs-node"
 #: the alias of the subchart bevel-storageclass
 STORAGE_ALIAS = "substrate-storage"
-P2P_PORT, SWARM_PORT, RPC_PORT = 30333, 4001, 9933
+P2P_PORT = 30333
+SWARM_PORT = 4001
+RPC_PORT = 9933
 
 
 def read_settings(network: Network) -> Substrate:

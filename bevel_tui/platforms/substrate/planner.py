@@ -69,7 +69,8 @@ behaviours = {**BEHAVIOURS, monitoring.CHART: monitoring_chart.BEHAVIOUR}
 PUBLIC = ("data.node_id", "data.aura_addr", "data.grandpa_addr")
 PUBLIC_MEMBER = (*PUBLIC, "data.account_addr")
 #: the ConfigMaps with the peer id of the first node, and of the first IPFS node
-BOOT_NODE, BOOT_IPFS = "substrate-boot-node", "ipfs-boot-node"
+BOOT_NODE = "substrate-boot-node"
+BOOT_IPFS = "ipfs-boot-node"
 #: a libp2p peer id (base58 of a multihash) for an Ed25519 key, or for an RSA key of an older IPFS
 PEER_ID = r"(?:12D3KooW[1-9A-HJ-NP-Za-km-z]{44}|Qm[1-9A-HJ-NP-Za-km-z]{44})"
 
@@ -126,7 +127,8 @@ class _SubstratePlanner(NetworkPlanner):
 
     def keys(self, organization: Organization) -> list[ReleaseStep]:
         """The key releases. With its `tags`, the first one prepares the namespace for all others."""
-        network, validators = self.network, names.validator_keys(organization)
+        network = self.network
+        validators = names.validator_keys(organization)
         planned: list[ReleaseStep] = []
         for release in self.named(organization, "keys"):
             first = not planned
@@ -152,7 +154,8 @@ class _SubstratePlanner(NetworkPlanner):
 
     def public_keys(self, organization: Organization, keys: list[ReleaseStep]) -> Iterator[HandoffStep]:
         """Copy the public fields of an organization's keys to the founder's namespace, for the genesis Job."""
-        first, validators = founder(self.network), names.validator_keys(organization)
+        first = founder(self.network)
+        validators = names.validator_keys(organization)
         for step in keys:
             yield self.handoff(
                 handoff_id("public-keys", step.release, first.name),
@@ -166,7 +169,8 @@ class _SubstratePlanner(NetworkPlanner):
             )
 
     def genesis(self, organization: Organization, keys: list[ReleaseStep]) -> ReleaseStep:
-        network, settings = self.network, names.read_settings(self.network)
+        network = self.network
+        settings = names.read_settings(self.network)
         namespace = namespace_of(network, organization)
         foreign = [
             handoff_id("public-keys", key, organization.name)
@@ -190,7 +194,8 @@ class _SubstratePlanner(NetworkPlanner):
         # A genesis from before the closing still has the sudo phrase, so that key stays private.
         data_keys = ("genesis",) if organization.is_closed else ("genesis", SUDO_KEY)
         product = Produced(self.locate(organization, "ConfigMap", GENESIS), data_keys, (SUDO_KEY,), keep=True)
-        release, needs = self.named(organization, "genesis")[0], (*(step.id for step in keys), *foreign)
+        release = self.named(organization, "genesis")[0]
+        needs = (*(step.id for step in keys), *foreign)
         return self.release(organization, release, values, needs=needs, produces=(product,))
 
     def genesis_handoff(self, organization: Organization) -> HandoffStep:
@@ -237,10 +242,13 @@ class _SubstratePlanner(NetworkPlanner):
         return {"enabled": True, "bootnodeAddr": address, "bootnodePort": port, "boot_node_id": peer_id}
 
     def node(self, organization: Organization, release: NamedRelease, ready: tuple[str, ...]) -> ReleaseStep:
-        network, settings = self.network, names.read_settings(self.network)
-        keys, boot = names.keys_of(organization, release), names.boot_node(network)
+        network = self.network
+        settings = names.read_settings(self.network)
+        keys = names.keys_of(organization, release)
+        boot = names.boot_node(network)
         is_boot = release == boot and not is_joining(network, organization)
-        images, tree = shared_chart_values.image_values(network), self.global_values(organization)
+        images = shared_chart_values.image_values(network)
+        tree = self.global_values(organization)
         values: dict[str, object] = {
             # the chart always reads keys from Secrets, even with Vault
             "global": {key: value for key, value in tree.items() if key not in ("vault", "placement")},
@@ -269,7 +277,8 @@ class _SubstratePlanner(NetworkPlanner):
 
     def ipfs_steps(self, organization: Organization) -> Iterator[Step]:
         """The peer id of the network's first IPFS node is copied before the first node that needs it."""
-        releases, boot_node = self.named(organization, "ipfs"), names.boot_ipfs(self.network)
+        releases = self.named(organization, "ipfs")
+        boot_node = names.boot_ipfs(self.network)
         if not releases or boot_node is None:
             return
         owner, boot = boot_node
@@ -315,10 +324,12 @@ class _SubstratePlanner(NetworkPlanner):
         if dialled is not None:
             owner, boot = dialled
             address, port = self.find_address(owner, boot, organization)
-            ref, form = self.locate(organization, "ConfigMap", BOOT_IPFS), f"/dns4/{address}/tcp/{port}/p2p/{{}}"
+            ref = self.locate(organization, "ConfigMap", BOOT_IPFS)
+            form = f"/dns4/{address}/tcp/{port}/p2p/{{}}"
             config["ipfsBootNodeAddress"] = ObjectValue(ref, "peer_id", PEER_ID, form=form)
             needs.append(handoff_id("ipfs-peer-id", boot.name, organization.name))
-        images, tree = shared_chart_values.image_values(self.network), self.global_values(organization)
+        images = shared_chart_values.image_values(self.network)
+        tree = self.global_values(organization)
         tree["vault"] = {key: value for key, value in JsonView(tree).part("vault").items() if key != "tls"}
         values: dict[str, object] = {
             "global": tree,

@@ -21,7 +21,8 @@ from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl
 
-HEALTH, FINALITY = "ledger-health", "ledger-finality"
+HEALTH = "ledger-health"
+FINALITY = "ledger-finality"
 #: seconds without a new finalized block after which a chain counts as halted; even an idle chain creates blocks every
 #: few seconds
 HALTED = 90.0
@@ -60,7 +61,8 @@ def _find_finalized_blocks(report: PodReport, endpoints: Sequence[Endpoint]) -> 
         return
     for host, port in map(health_address, with_health(endpoints)):
         for answer in report.probe_log.answers(host, port):
-            if block := _parse_block(report.cluster, f"http://{host}:{port}", answer):
+            block = _parse_block(report.cluster, f"http://{host}:{port}", answer)
+            if block:
                 yield block
                 break
 
@@ -88,7 +90,8 @@ def compare(
         return []
     usual_genesis = Counter(node.first for node in sorted(nodes)).most_common(1)[0][0]
     front = max((node for node in nodes if node.first == usual_genesis), key=lambda node: node.number)
-    if problems := [problem for node in cluster_nodes if (problem := _find_problem(node, front))]:
+    problems = [problem for node in cluster_nodes if (problem := _find_problem(node, front))]
+    if problems:
         return problems
     number = min(node.number for node in cluster_nodes)
     summary = f"new blocks are being finalized on every node in {only} (latest: {number})"
@@ -103,7 +106,8 @@ def _begin_result(cluster: str, target: str) -> partial[CheckResult]:
 
 def _find_problem(node: FinalizedBlock, front: FinalizedBlock) -> CheckResult | None:
     if node.first != front.first:
-        code, remedy = "ledger-other-genesis", TWO_LEDGERS
+        code = "ledger-other-genesis"
+        remedy = TWO_LEDGERS
         summary = f"it has a different ledger: its first block is {node.first}, but most nodes have {front.first}"
     elif node.age <= HALTED:
         return None
@@ -114,7 +118,8 @@ def _find_problem(node: FinalizedBlock, front: FinalizedBlock) -> CheckResult | 
         )
         remedy = "Check whether the node has peers (ledger-health), and read its log. A node that has just started catches up automatically."
     else:
-        code, summary = "ledger-halted", "no block has been finalized yet"
+        code = "ledger-halted"
+        summary = "no block has been finalized yet"
         if node.number:
             summary = f"no block has been finalized for {node.age:.0f} s; the latest finalized block is {node.number}"
         remedy = (

@@ -55,7 +55,8 @@ class Server:
     @classmethod
     def parse(cls, text: str) -> Server:
         """Parse ``address``, ``address:port`` or ``[v6]:port``. Raises ValueError."""
-        host, port = text, 53
+        host = text
+        port = 53
         if text.startswith("["):
             host, _, port_text = text[1:].partition("]")
             port = int(port_text.lstrip(":") or 53)

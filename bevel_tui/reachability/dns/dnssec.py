@@ -111,7 +111,8 @@ def _explain_invalid_signatures(name: str, signatures: dns.rrset.RRset, error: s
     evidence = tuple(
         f"signature over {name}: {_format_time(i.inception)} to {_format_time(i.expiration)} UTC" for i in items
     )
-    subject, end = f"the signature over the zone's {name} record", max(item.expiration for item in items)
+    subject = f"the signature over the zone's {name} record"
+    end = max(item.expiration for item in items)
     if end < now:
         return SignatureResult(f"{subject} expired on {_format_time(end)} UTC", "dns-dnssec-expired", evidence)
     return SignatureResult(f"{subject} failed verification ({error})", "dns-dnssec-signature", evidence)

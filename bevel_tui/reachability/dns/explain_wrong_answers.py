@@ -47,7 +47,8 @@ def missing_address_fault(
     """
     if lookup.outcome == "disagree":
         return _explain_disagreement(host, lookup, serials)
-    if fault := _find_truncation(host, lookup) or _find_broken_alias(host, lookup, remedies):
+    fault = _find_truncation(host, lookup) or _find_broken_alias(host, lookup, remedies)
+    if fault:
         return fault
     unresolved = f"{host} does not resolve: {lookup.words}"
     match lookup.outcome:
@@ -77,7 +78,8 @@ def _explain_disagreement(host: str, lookup: Lookup, serials: Mapping[str, int])
     if not serials:
         return Problem(f"{host} does not resolve: {lookup.words}", _TRANSFER_REMEDY, code="dns-servers-disagree")
     newest = max(serials.values())
-    if behind := [label for label, serial in serials.items() if serial < newest]:
+    behind = [label for label, serial in serials.items() if serial < newest]
+    if behind:
         summary = f"{host}: {', '.join(behind)} still has an older version of the zone (serial below {newest})"
         return Problem(summary, _TRANSFER_REMEDY, code="dns-secondary-behind")
     summary = (
@@ -149,7 +151,8 @@ def _describe_target(way: TargetMismatch) -> str:
 
 
 def _explain_extra_addresses(way: TargetMismatch, wrong: set[str]) -> Problem:
-    extra, gateway = " ".join(sorted(wrong)), " ".join(way.expected)
+    extra = " ".join(sorted(wrong))
+    gateway = " ".join(way.expected)
     if all(":" in address for address in wrong):
         summary = f"{way.host} has the IPv6 address {extra}, which does not belong to the gateway; many clients try IPv6 first"
         return Problem(summary, f"Remove the AAAA record {extra} for {way.host}.", code="dns-stray-ipv6")
@@ -163,12 +166,14 @@ def _explain_other_target(
     way: TargetMismatch, wrong: set[str], right: set[str], remedies: Remedies, *, has_gateway_name: bool
 ) -> Problem:
     """None of the name's addresses is the gateway's."""
-    gateway, wrong_target = " ".join(way.expected), _describe_target(way)
+    gateway = " ".join(way.expected)
+    wrong_target = _describe_target(way)
     fix = remedies.replace(way.host, way.answered)
     if way.ttl and way.ttl > 3600:
         fix += f" Resolvers may return the old answer for another {way.ttl} s."
     clusters_by_address = {normalize_address(address): name for address, name in way.others.items()}
-    if other_gateways := wrong & clusters_by_address.keys():
+    other_gateways = wrong & clusters_by_address.keys()
+    if other_gateways:
         cluster = clusters_by_address[min(other_gateways)]
         summary = f"{way.host} resolves to {' '.join(way.answered)}, the gateway in cluster {cluster}"
         return Problem(summary, fix, code="dns-other-cluster")

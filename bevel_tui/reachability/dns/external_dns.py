@@ -114,7 +114,8 @@ class ExternalDnsController:
         if pattern or excluded:
             wildcard = f"*.{domain}"
             return _matches_pattern(pattern, wildcard) and not (excluded and _matches_pattern(excluded, wildcard))
-        filters, without = self._domains("domain-filter"), self._domains("exclude-domains")
+        filters = self._domains("domain-filter")
+        without = self._domains("exclude-domains")
         inside = not filters or any(is_in_domain(domain, domain_filter) for domain_filter in filters)
         return inside and not any(is_in_domain(domain, excluded_domain) for excluded_domain in without)
 
@@ -134,7 +135,8 @@ class ExternalDnsController:
         if it is known."""
         if "service" not in self.option("source"):
             return "--source=service is missing"
-        namespace, types = self.option("namespace"), self.option("service-type-filter")
+        namespace = self.option("namespace")
+        types = self.option("service-type-filter")
         if namespace and namespace != (service.partition("/")[0],):
             return f"--namespace={namespace[0]}"
         if types and "LoadBalancer" not in types:
@@ -319,7 +321,8 @@ def _list_evidence(facts: ExternalDnsFacts, controller: ExternalDnsController) -
 
 def _find_setup_fault(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome | None:
     """The reason why the controller does not even try to create the record."""
-    name, overlooked = controller.full_name, controller.overlooks(facts.service, facts.metadata)
+    name = controller.full_name
+    overlooked = controller.overlooks(facts.service, facts.metadata)
     if overlooked is not None:
         summary = f"external-dns {name} ignores Service {facts.service}: {overlooked}"
         return _failed_verdict("external-dns-source", summary, _advise_source(controller))
@@ -375,7 +378,8 @@ def _advise_source(controller: ExternalDnsController) -> str:
 
 def _judge_missing_pod(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
     name = controller.full_name
-    if secret := facts.missing_secret:
+    secret = facts.missing_secret
+    if secret:
         command = advise_credentials(facts.context, controller.namespace, secret, controller.key_of(secret))
         summary = f"external-dns {name} cannot start, because Secret {secret} does not exist"
         remedy = f"Write the credentials to the file that this command reads, and run it: {command}"

@@ -45,7 +45,8 @@ def find_error(lines: Sequence[str]) -> str:
     """Return the last error of a log in one line, with secrets masked. Empty if there is none, or if a later round succeeded."""
     error = ""
     for line in reversed(lines):
-        level, message = _LEVEL.search(line), _MESSAGE.search(line)
+        level = _LEVEL.search(line)
+        message = _MESSAGE.search(line)
         if level is None or message is None:
             continue
         text = _unquote(message[1])

@@ -24,7 +24,8 @@ PROBE_LABEL = "bevel-tui-probe"
 #: seconds for which a resolver may cache a missing name without delaying anybody
 _HARMLESS_TTL = 30
 #: seconds between two pods that look for the names, at first and at most
-_FIRST_PAUSE, _LONGEST_PAUSE = 5.0, 60.0
+_FIRST_PAUSE = 5.0
+_LONGEST_PAUSE = 60.0
 
 #: resolves names in a pod; None if no pod can run
 AskPod = Callable[[Sequence[str]], Awaitable[Mapping[str, tuple[str, ...]] | None]]
@@ -108,7 +109,8 @@ async def _ask_harmlessly(wire: DnsClient, probe: Answer, name: str, *, is_in_us
 async def _find_zone_name(wire: DnsClient, resolver: Server, name: str) -> str | None:
     """The zone of a name according to a resolver. An alias hides it, so the names above are tried next."""
     while "." in name:
-        if zone := await wire.find_zone(resolver, name):
+        zone = await wire.find_zone(resolver, name)
+        if zone:
             return zone
         name = name.partition(".")[2]
     return None

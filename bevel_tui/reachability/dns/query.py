@@ -266,7 +266,8 @@ def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
     message = reply.message
     if message is None:
         return Answer(server, name, reply.outcome, detail=reply.detail, transport=reply.transport)
-    is_authoritative, errors = bool(message.flags & dns.flags.AA), _extended_errors(message)
+    is_authoritative = bool(message.flags & dns.flags.AA)
+    errors = _extended_errors(message)
     base = Answer(server, name, "answer", authoritative=is_authoritative, transport=reply.transport, extended=errors)
     rcode = message.rcode()
     if rcode == dns.rcode.REFUSED:
@@ -307,7 +308,8 @@ def _find_alias_loop(message: dns.message.Message) -> tuple[str, ...]:
     import dns.rdatatype
 
     aliases = {_name_text(r.name): _name_text(r[0].target) for r in message.answer if r.rdtype == dns.rdatatype.CNAME}
-    name, visited = next(iter(aliases), ""), []
+    name = next(iter(aliases), "")
+    visited = []
     while name in aliases and aliases[name] not in visited:
         name = aliases[name]
         visited.append(name)

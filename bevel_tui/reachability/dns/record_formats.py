@@ -203,7 +203,8 @@ def render_annotation(
     namespace, _, name = (service or '"$NAMESPACE"/"$GATEWAY_SERVICE"').rpartition("/")
     start = f"{kubectl(context)} -n {namespace}"
     names = [change.name for change in _without_unknown_domains(changes)]
-    additions, patch = [], []
+    additions = []
+    patch = []
     for annotation in ANNOTATIONS:
         text = (annotations or {}).get(annotation)
         value = _add_names(text or "", names)

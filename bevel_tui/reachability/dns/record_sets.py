@@ -60,7 +60,8 @@ def list_record_sets(changes: Sequence[DnsChange]) -> list[RecordSet]:
 def _build_record_set(change: DnsChange, kind: str) -> RecordSet:
     wanted = [record for record in change.wanted if record.type == kind]
     present = [record for record in change.present or () if record.type == kind]
-    values, present_values = _list_values(wanted), _list_values(present)
+    values = _list_values(wanted)
+    present_values = _list_values(present)
     keeps_ttl = not wanted or set(values) == set(present_values)
     ttl = present[0].ttl if keeps_ttl else wanted[0].ttl
     return RecordSet(change.zone, change.is_private, change.name, kind, ttl, values, present_values)

@@ -91,7 +91,8 @@ class Resolver:
         If it accepts none, or without `accept`, the result is that of the zone which this machine uses. `is_in_use`: others ask resolvers for the name
         anyway, so they may cache that it is missing. Failures of servers are outcomes, never exceptions.
         """
-        if local := self._look_up_locally(name):
+        local = self._look_up_locally(name)
+        if local:
             return local
         public = await self._look_up_publicly(name, _depth)
         if self.authorities:
@@ -105,7 +106,8 @@ class Resolver:
         for domain, address in self.domains.items():
             if is_in_domain(name, domain):
                 return Lookup.from_source(name, "the description of the local clusters", (address,), "authorities")
-        if listed_addresses := self._find_in_hosts_file(name):
+        listed_addresses = self._find_in_hosts_file(name)
+        if listed_addresses:
             return Lookup.from_source(name, str(self.hosts_file), listed_addresses, "hosts-file")
         return None
 
@@ -118,7 +120,8 @@ class Resolver:
             return system
         if accept(public):
             return public
-        if (inside := await self._look_up_in_pods(public)) and accept(inside):
+        inside = await self._look_up_in_pods(public)
+        if inside and accept(inside):
             return inside
         return public if private is None else _choose_local_view(public, private)
 

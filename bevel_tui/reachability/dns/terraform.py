@@ -63,7 +63,8 @@ def _write_aws(record_set: RecordSet) -> list[str]:
 
 
 def _write_azure(record_set: RecordSet) -> list[str]:
-    zone, group = _name_zone(record_set), f"{_name_zone(record_set)}_resource_group"
+    zone = _name_zone(record_set)
+    group = f"{_name_zone(record_set)}_resource_group"
     shared = _write_variable(group, f"The resource group of the zone {record_set.zone}")
     place = {"resource_group_name": f"var.{group}", **_encode(zone_name=record_set.zone)}
     if record_set.is_private:  # [terraform-provider-azurerm: website/docs/guides/5.0-upgrade-guide.html.markdown]

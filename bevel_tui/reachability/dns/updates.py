@@ -146,7 +146,8 @@ class Updater:
     def _build_publication(
         self, domain: str, wanted: Sequence[DnsRecord], network: str, present: _CurrentRecords
     ) -> dns.update.UpdateMessage:
-        star, mark = f"*.{domain}", present.mark
+        star = f"*.{domain}"
+        mark = present.mark
         aim = _record_sets(wanted, star)
         is_alias = "CNAME" in aim
         if is_alias and star in present.others:
@@ -191,7 +192,8 @@ class Updater:
 
         Raises UpdateError for records of others, and for own records that were changed later.
         """
-        star, mark = f"*.{domain}", present.mark
+        star = f"*.{domain}"
+        mark = present.mark
         if mark is None or mark.network not in mine:
             if present.wild == aim:
                 return UpdateResult("found", present.zone, f"{star} is already correct")
@@ -282,7 +284,8 @@ class Updater:
         server = await self._resolve_server()
         wire = DnsClient(self.dialer, self.timeout)
         zone = await self._find_zone(wire, server, domain)
-        star, mark = f"*.{domain}", f"{MARK}.{domain}"
+        star = f"*.{domain}"
+        mark = f"{MARK}.{domain}"
         questions = [*product((star, domain), (*_TYPES, "ANY")), (mark, "TXT")]
         replies = await gather_or_stop(*(wire.query(server, name, kind) for name, kind in questions))
         sets: dict[str, Sets] = {star: {}, domain: {}, mark: {}}
@@ -440,7 +443,8 @@ def _values_of_name(message: dns.message.Message, name: str, kind: str) -> froze
     import dns.name
     import dns.rdatatype
 
-    owner, record_type = dns.name.from_text(name), dns.rdatatype.from_text(kind)
+    owner = dns.name.from_text(name)
+    record_type = dns.rdatatype.from_text(kind)
     record_sets = (r for r in message.answer if r.name == owner and r.rdtype == record_type)
     texts = (str(item) for rrset in record_sets for item in rrset)
     return frozenset(text.rstrip(".").lower() if kind == "CNAME" else text for text in texts)

@@ -266,7 +266,8 @@ def _describe_servers(lookup: Lookup) -> dict[str, str]:
 
 
 def _describe_wait(domain: str, lookup: Lookup, expected: Sequence[str], mode: Mode) -> str:
-    if unpublishable := describe_unpublishable(expected):
+    unpublishable = describe_unpublishable(expected)
+    if unpublishable:
         return f"an address that DNS can publish: {unpublishable}. {UNPUBLISHABLE_REMEDY}"
     actor = {"external-dns": "external-dns to create ", "rfc2136": "the server to accept "}.get(mode, "")
     place = f" in the private zone {lookup.zone.name}" if lookup.source == "private-zone" and lookup.zone.name else ""
@@ -279,9 +280,11 @@ def _leads_to_gateway(lookup: Lookup, expected: Sequence[str], behind: Sequence[
         return False
     spoke = [answer for answer in lookup.answers if answer.is_definite]
     for answer in spoke:
-        addresses, chain = answer.addresses, answer.chain
+        addresses = answer.addresses
+        chain = answer.chain
         if chain and not addresses:  # the alias leads out of the zone
-            addresses, chain = lookup.addresses, (*chain, *lookup.chain)
+            addresses = lookup.addresses
+            chain = (*chain, *lookup.chain)
         if answer.outcome != "answer" or not leads_there(addresses, chain, expected, behind):
             return False
     return bool(spoke)

@@ -167,7 +167,8 @@ async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *,
     domain = name.removeprefix("*.")
     view = await _choose_view(resolver, domain, addresses)
     zone = view.zone.name if "." in (view.zone.name or "") else None  # the registry's zone only lacks the delegation
-    is_private, is_wildcard = view.source == "private-zone", name != domain
+    is_private = view.source == "private-zone"
+    is_wildcard = name != domain
     unknown = NameContent(zone, is_private=is_private)
     reader = _choose_reader(resolver, view)
     if reader is None:

@@ -117,7 +117,8 @@ def _sort_by_state(served: Sequence[ServedZone]) -> list[list[ServedZone]]:
 
 def _judge_working_zone(facts: ZoneFacts) -> CheckOutcome:
     """The first weakness of a zone whose names resolve."""
-    zone, evidence = facts.zone, facts.evidence
+    zone = facts.zone
+    evidence = facts.evidence
     lame, silent, serving = _sort_by_state(facts.served)
     if lame:
         summary = f"{_join_labels(lame)} is not serving zone {zone.name}"
@@ -138,10 +139,12 @@ def _judge_working_zone(facts: ZoneFacts) -> CheckOutcome:
 
 
 def _compare_delegation(facts: ZoneFacts, serving: Sequence[ServedZone]) -> CheckOutcome:
-    zone, evidence = facts.zone, facts.evidence
+    zone = facts.zone
+    evidence = facts.evidence
     names_in_zone = {name for reply in serving for name in reply.nameservers}
     if zone.nameservers and names_in_zone and names_in_zone != set(zone.nameservers):
-        parent_names, zone_names = ", ".join(sorted(zone.nameservers)), ", ".join(sorted(names_in_zone))
+        parent_names = ", ".join(sorted(zone.nameservers))
+        zone_names = ", ".join(sorted(names_in_zone))
         summary = f"the parent delegates {zone.name} to {parent_names}, but the zone lists {zone_names}"
         remedy = "Use the same NS records in the zone and in its parent zone (at the registrar)."
         return CheckOutcome("warning", summary, evidence, remedy, code="dns-delegation-differs")

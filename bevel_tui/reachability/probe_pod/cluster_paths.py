@@ -22,7 +22,8 @@ from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text import address_names
 from bevel_tui.records.text.shell import kubectl
 
-PATH, POD = "cluster-path", "cluster-pod"
+PATH = "cluster-path"
+POD = "cluster-pod"
 
 Pattern = Literal["everywhere", "inside", "hairpin"]
 
@@ -85,7 +86,8 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostQu
     tries: dict[str, list[tuple[Try, int]]] = {}
     opened: set[tuple[tuple[str, ...], int]] = set()
     for endpoint in endpoints:
-        host, port = endpoint.host, endpoint.port
+        host = endpoint.host
+        port = endpoint.port
         addresses = here.addresses.get(host)
         if not endpoint.exposed or not addresses:
             continue
@@ -106,7 +108,8 @@ def find_troubles(
     remarks: list[str] = []
     for question in asked:
         host = question.host
-        inside, outside = probe_log.names.get(host), here.addresses.get(host, ())
+        inside = probe_log.names.get(host)
+        outside = here.addresses.get(host, ())
         if inside is None:
             wrong.append(PodFailure(f"unanswered {host}", f"{host}: the pod did not report a result"))
             continue
@@ -142,11 +145,14 @@ def _list_wrong_certificates(host: str, probe_log: ProbeLog, here: LocalResults)
         if name != host or (port, address) in closed or expected in (None, served):
             continue
         if served == TIMED_OUT:
-            kind, problem = "slow", "timed out during the TLS handshake"
+            kind = "slow"
+            problem = "timed out during the TLS handshake"
         elif served is None:
-            kind, problem = "tls", "no certificate is served"
+            kind = "tls"
+            problem = "no certificate is served"
         else:
-            kind, problem = "tls", f"a different certificate is served ({served[:16]}...)"
+            kind = "tls"
+            problem = f"a different certificate is served ({served[:16]}...)"
         failures.append(PodFailure(f"{kind} {host}:{port}", f"{host}:{port} at {address}: {problem}"))
     return failures
 
@@ -262,7 +268,8 @@ def _judge_path(
     pattern = _locate_failure(report.cluster, to, wrong, sharing, here)
     summary = _describe_failure(pattern, report.cluster, to, wrong, sharing)
     evidence = (*(trouble.words for trouble in wrong), *remarks)
-    remedy, command = _choose_remedy(pattern, report, to, wrong), _choose_command(pattern, report, wrong)
+    remedy = _choose_remedy(pattern, report, to, wrong)
+    command = _choose_command(pattern, report, wrong)
     if pattern == "hairpin" and here.is_forwarded:
         remedy = (
             "Enable hairpin NAT (NAT loopback) on the router, so that it also forwards connections from inside. Or use split "
@@ -290,7 +297,8 @@ def _locate_failure(
 def _describe_troubles(wrong: Sequence[PodFailure]) -> str:
     """The first trouble. Closed ports of one address are all named, because a firewall rule needs them."""
     kind, _, target = wrong[0].key.partition(" ")
-    words, told = wrong[0].words, 1
+    words = wrong[0].words
+    told = 1
     if kind == "tcp":
         address = target.rpartition(":")[0]
         ports = [int(t.key.rpartition(":")[2]) for t in wrong if t.key.startswith(f"tcp {address}:")]

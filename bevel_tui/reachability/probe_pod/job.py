@@ -9,7 +9,8 @@ from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.restricted_job import restricted_job
 
 #: label of the Job and its pod; a sweep finds both by it
-ROLE, ROLE_PROBE = "bevel-tui.dev/role", "probe"
+ROLE = "bevel-tui.dev/role"
+ROLE_PROBE = "probe"
 CONTAINER = "probe"
 #: seconds for starting: scheduling, and pulling an image that may not be on the node yet
 START = 90.0

@@ -25,7 +25,8 @@ Word = Literal["open", "refused", "timeout", "unreachable"]
 #: Ethereum node and its peers)
 Try = Literal["tcp", "tls", "health", "eth", "healthz", "upcheck", "http", "managers", "peers"]
 #: logged instead of an answer: the image has no suitable program; there was no answer
-NO_PROGRAM, NO_ANSWER = "unknown", "-"
+NO_PROGRAM = "unknown"
+NO_ANSWER = "-"
 #: logged instead of a fingerprint: the handshake exceeded its timeout
 TIMED_OUT = "timeout"
 

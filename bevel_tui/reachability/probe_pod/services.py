@@ -77,7 +77,8 @@ def _extra_tries(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int]
 
 
 def _judge_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
-    verdict, remedy = _read_answers(report, endpoint, probes), None
+    verdict = _read_answers(report, endpoint, probes)
+    remedy = None
     if verdict.status == "warning":
         remedy = (
             f"Allow connections from pods in namespace {report.namespace} to the Service, or test from another pod."
@@ -100,7 +101,9 @@ def _lacks_full_name(report: PodReport, endpoint: Endpoint) -> bool:
 
 
 def _read_answers(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> AnswerVerdict:
-    host, port, probe_log = endpoint.host, endpoint.port, report.probe_log
+    host = endpoint.host
+    port = endpoint.port
+    probe_log = report.probe_log
     place = f"{endpoint.service.partition('.')[0]}:{port}"
     if probe_log is None:
         return AnswerVerdict("skipped", f"not checked: {report.skipped}")

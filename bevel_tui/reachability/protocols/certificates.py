@@ -81,7 +81,8 @@ def read(der: bytes) -> ServerCertificate:
 
 def read_pem(pem: str) -> ServerCertificate | None:
     """Describe the first certificate in a PEM text. None if there is none."""
-    begin, end = "-----BEGIN CERTIFICATE-----", "-----END CERTIFICATE-----"
+    begin = "-----BEGIN CERTIFICATE-----"
+    end = "-----END CERTIFICATE-----"
     _, begin_marker, after_marker = pem.partition(begin)
     if not begin_marker or end not in after_marker:
         return None

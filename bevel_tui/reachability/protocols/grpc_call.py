@@ -134,11 +134,13 @@ class GrpcConnection:
     async def _transfer(self, path: str, requests: Sequence[bytes], responses: Sequence[GrpcResponse]) -> None:
         headers = {":method": "POST", ":scheme": "https", ":path": path, ":authority": self._authority}
         headers |= {"te": "trailers", "content-type": "application/grpc", "user-agent": "bevel-tui"}
-        by_stream, unsent = {}, {}
+        by_stream = {}
+        unsent = {}
         for request, response in zip(requests, responses, strict=True):
             stream = self._connection.get_next_available_stream_id()
             self._connection.send_headers(stream, list(headers.items()))
-            by_stream[stream], unsent[stream] = response, frame_message(request)
+            by_stream[stream] = response
+            unsent[stream] = frame_message(request)
         while not all(response.has_ended for response in responses):
             for stream, data in unsent.items():
                 if data and not by_stream[stream].has_ended:

@@ -17,7 +17,9 @@ from bevel_tui.reachability.protocols.streams import FailureKind, ProbeError, Pr
 from bevel_tui.tasks import gather_or_stop
 
 #: OpenSSL's X509_V_ERR_HOSTNAME_MISMATCH, X509_V_ERR_IP_ADDRESS_MISMATCH, X509_V_ERR_CERT_HAS_EXPIRED
-_NAME_MISMATCH, _ADDRESS_MISMATCH, _EXPIRED = 62, 64, 10
+_NAME_MISMATCH = 62
+_ADDRESS_MISMATCH = 64
+_EXPIRED = 10
 #: a certificate that expires within this many days gives a warning
 EXPIRY_WARNING = 30
 

@@ -42,7 +42,8 @@ async def receive_messages(target: Target, first_message: str, trust: Trust | No
                 async for message in socket:
                     if message.type == aiohttp.WSMsgType.TEXT:
                         yield str(message.data)
-                if error := socket.exception():
+                error = socket.exception()
+                if error:
                     raise error
     except (aiohttp.ClientError, OSError, TimeoutError) as error:
         raise ProbeError(

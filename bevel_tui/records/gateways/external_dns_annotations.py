@@ -9,7 +9,8 @@ from bevel_tui.records.text.shell import kubectl, quoted
 
 #: The prefixes before and since version 0.22. A version reads only its own prefix (kubernetes-sigs/external-dns, PR
 #: 6424).
-OLD_PREFIX, NEW_PREFIX = "external-dns.alpha.kubernetes.io/", "external-dns.kubernetes.io/"
+OLD_PREFIX = "external-dns.alpha.kubernetes.io/"
+NEW_PREFIX = "external-dns.kubernetes.io/"
 #: both are written; each holds names joined by commas
 ANNOTATIONS = OLD_ANNOTATION, NEW_ANNOTATION = f"{OLD_PREFIX}hostname", f"{NEW_PREFIX}hostname"
 #: the addresses for the records, in place of the Service's own

@@ -79,7 +79,8 @@ def _list_labels(namespace: str, labels: NamespaceLabels) -> dict[str, str]:
 
 def list_certificates(gateway: Object, listener: Object) -> list[tuple[str, str]]:
     """The (namespace, name) of the Secrets with which a listener ends TLS."""
-    refs, own_namespace = JsonView(listener).parts("tls", "certificateRefs"), str(KubeObject(gateway).namespace)
+    refs = JsonView(listener).parts("tls", "certificateRefs")
+    own_namespace = str(KubeObject(gateway).namespace)
     return [(ref.text("namespace") or own_namespace, ref.text("name")) for ref in refs]
 
 
@@ -141,7 +142,8 @@ def list_missing_listeners(
 
 
 def _choose_name(base: str, taken_names: set[str]) -> str:
-    name, number = base, 1
+    name = base
+    number = 1
     while name in taken_names:
         number += 1
         name = f"{base}-{number}"
@@ -197,7 +199,8 @@ def list_refused_listeners(gateway: Object, needs: Sequence[RouteNeed]) -> list[
     lines = {}
     for need in needs:
         name = JsonView(find_carrier(gateway, need)).text("name")
-        if reason := _describe_refusal(JsonView(find_listener_status(gateway, name)), need):
+        reason = _describe_refusal(JsonView(find_listener_status(gateway, name)), need)
+        if reason:
             lines[name] = f"{name} ({reason})"
     return list(lines.values())
 

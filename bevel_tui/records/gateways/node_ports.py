@@ -13,7 +13,8 @@ from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
 from bevel_tui.records.steps import AddressStep
 from bevel_tui.records.text.enumerations import join_names
 
-_FIRST, _COUNT = 30000, 2000
+_FIRST = 30000
+_COUNT = 2000
 _MAX_NAMED_MACHINES = 8
 
 
@@ -48,9 +49,11 @@ def _describe_node(node: KubeObject) -> str:
 def describe_forwarding(step: AddressStep, machines: Sequence[str] = ()) -> str:
     """Return what the user must set up for a gateway with a public address, as a sentence without a full stop."""
     if step.node_ports:
-        ports, target = format_forwarding(step.node_ports), step.forwarding_targets
+        ports = format_forwarding(step.node_ports)
+        target = step.forwarding_targets
     else:
-        ports, target = ", ".join(map(str, step.ports)), "the address of the gateway's Service"
+        ports = ", ".join(map(str, step.ports))
+        target = "the address of the gateway's Service"
     names = f": {join_names(machines, most=_MAX_NAMED_MACHINES)}" if machines else ""
     return f"Forward TCP {ports} from {step.public_address} to {target} in cluster {step.cluster}{names}"
 

@@ -77,7 +77,8 @@ def read_routes(kind: str, objects: Iterable[Object]) -> Iterator[Route]:
     """Yield the routes in objects of one of `ROUTE_KINDS`."""
     for obj in objects:
         # a route keeps the object as the caller gave it
-        common, view = Route(kind, obj), KubeObject(obj)
+        common = Route(kind, obj)
+        view = KubeObject(obj)
         if kind == "Ingress":
             yield from _read_ingress(common, view)
         elif kind in GATEWAY_API_ROUTES:
@@ -88,7 +89,8 @@ def read_routes(kind: str, objects: Iterable[Object]) -> Iterator[Route]:
 
 def covers_host(pattern: str, host: str) -> bool:
     """Whether a name or wildcard matches a host. The asterisk stands for any number of labels."""
-    pattern, host = pattern.lower(), host.lower()
+    pattern = pattern.lower()
+    host = host.lower()
     if pattern == "*":
         return True
     if pattern.startswith("*"):
@@ -131,7 +133,8 @@ def _read_haproxy_key(ingress: KubeObject, key: str) -> str:
 
 
 def _read_ingress(common: Route, ingress: KubeObject) -> Iterator[Route]:
-    spec, namespace = ingress.spec, ingress.namespace or "default"
+    spec = ingress.spec
+    namespace = ingress.namespace or "default"
     tcp_port = _read_haproxy_key(ingress, "tcp-service-port")
     common = replace(
         common,
@@ -200,7 +203,8 @@ def _read_attached_route(common: Route, obj: KubeObject) -> Iterator[Route]:
     routes = [route for rule in obj.spec.parts("rules") for route in _read_rule(common, rule, namespace)]
     for parent in obj.spec.parts("parentRefs"):
         gateway = f"{parent.text('namespace') or namespace}/{parent.text('name')}"
-        port, listener = parent.value("port"), parent.value("sectionName")
+        port = parent.value("port")
+        listener = parent.value("sectionName")
         for host in obj.spec.texts("hostnames") or ["*"]:
             yield from (replace(route, host=host, gateway=gateway, port=port, listener=listener) for route in routes)
 

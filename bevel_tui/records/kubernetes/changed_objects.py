@@ -19,9 +19,11 @@ from bevel_tui.records.steps import ObjectRef
 
 WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
 #: the only field of an object that is gone, and of one that belongs to no release
-DELETED, CREATED = "(deleted)", "(created)"
+DELETED = "(deleted)"
+CREATED = "(created)"
 #: the ends of the names of fields
-ADDED, REMOVED = " (added)", " (removed)"
+ADDED = " (added)"
+REMOVED = " (removed)"
 #: maximum number of lines or items that are shown of a value
 _SHOWN_PARTS = 4
 #: the fields by which an item is shown. It may have secrets under any other name

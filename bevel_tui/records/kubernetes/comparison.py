@@ -191,7 +191,8 @@ def _read_claims(live: Object) -> Iterator[_Claim]:
     entries = _list_entries(live)
     helm = _find_helm_managers(entries)
     for entry in entries:
-        if fields := entry.get("fieldsV1"):
+        fields = entry.get("fieldsV1")
+        if fields:
             yield _Claim(entry["manager"], entry.text("time"), fields, entry["manager"] in helm)
 
 
@@ -267,7 +268,8 @@ def _compare_items(deployed: list[Object], live: list[Object], place: _Place) ->
             yield replace(place.describe(deployed, live), undo=undo)
         return
     key = choose_item_key([*deployed, *live])
-    deployed_items, live_items = _index_items(deployed, key), _index_items(live, key)
+    deployed_items = _index_items(deployed, key)
+    live_items = _index_items(live, key)
     for identity, (position, item) in (deployed_items | live_items).items():
         deployed_item = deployed_items[identity][1] if identity in deployed_items else None
         live_item = item if identity in live_items else None

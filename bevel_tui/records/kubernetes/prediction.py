@@ -26,7 +26,8 @@ def _merge(installed: Any, wanted: Any, live: Any) -> Any:
         return live
     if isinstance(live, dict) and isinstance(wanted or {}, dict):
         return _merge_maps(installed if isinstance(installed, dict) else {}, wanted or {}, live)
-    if key := _find_item_key(installed or [], wanted or [], live):
+    key = _find_item_key(installed or [], wanted or [], live)
+    if key:
         return _merge_items(key, installed or [], wanted or [], live)
     if wanted in _EMPTY:
         return None

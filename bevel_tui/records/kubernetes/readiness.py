@@ -92,7 +92,8 @@ def _judge_deployment(obj: KubeObject) -> Readiness:
     if obj.condition("Progressing").reason == "ProgressDeadlineExceeded":
         return Readiness("failed", "exceeded its progress deadline")
     desired = Workload(obj).replicas
-    updated, available = obj.status.number("updatedReplicas"), obj.status.number("availableReplicas")
+    updated = obj.status.number("updatedReplicas")
+    available = obj.status.number("availableReplicas")
     if updated < desired:
         return _count(updated, desired, "updated")
     if obj.status.number("replicas") > updated:
@@ -104,7 +105,8 @@ def _judge_deployment(obj: KubeObject) -> Readiness:
 
 def _judge_stateful_set(obj: KubeObject) -> Readiness:
     desired = Workload(obj).replicas
-    ready, updated = obj.status.number("readyReplicas"), obj.status.number("updatedReplicas")
+    ready = obj.status.number("readyReplicas")
+    updated = obj.status.number("updatedReplicas")
     if ready < desired:
         return _count(ready, desired, "ready")
     if obj.spec.text("updateStrategy", "type") != "OnDelete":
@@ -128,11 +130,13 @@ def _judge_daemon_set(obj: KubeObject) -> Readiness:
 def _judge_job(job: KubeObject) -> Readiness:
     if job.condition("Complete").is_true:
         return Readiness("ready", "complete")
-    if (failed := job.condition("Failed")).is_true:
+    failed = job.condition("Failed")
+    if failed.is_true:
         return Readiness("failed", failed.reason or "failed")
     if job.spec.flag("suspend"):
         return Readiness("progressing", "suspended")
-    if failures := job.status.number("failed"):
+    failures = job.status.number("failed")
+    if failures:
         return Readiness("progressing", f"{failures} failed so far")
     return Readiness("progressing", "running") if job.status.number("active") else Readiness("pending")
 
@@ -159,7 +163,8 @@ def balancer_addresses(service: Object) -> tuple[str, ...]:
 
 
 def _judge_definition(definition: KubeObject) -> Readiness:
-    if (accepted := definition.condition("NamesAccepted")).is_false:
+    accepted = definition.condition("NamesAccepted")
+    if accepted.is_false:
         return Readiness("failed", accepted.message or "names not accepted")
     if definition.condition("Established").is_true:
         return Readiness("ready", "established")

@@ -51,7 +51,8 @@ def is_harmless(text: str, path: Sequence[str] = ()) -> bool:
         return False
     if not text or _VALUE.fullmatch(text):
         return True
-    if setting := _SETTING.fullmatch(text):
+    setting = _SETTING.fullmatch(text)
+    if setting:
         return not is_secret_field([setting["name"] or setting["flag"]])
     is_name_field = bool(path) and (_NAME_FIELD.fullmatch(path[-1]) or not _NAME_MAPS.isdisjoint(path))
     return bool(is_name_field and not is_free_text(path) and _NAME.fullmatch(text))

@@ -109,7 +109,10 @@ def split_lines(text: str) -> list[str]:
 
 def _mark_quoted(line: str) -> list[bool]:
     """For each character, whether it is inside a quoted scalar that begins in this line."""
-    marks, quote, previous, is_escaped = [], "", ":", False
+    marks = []
+    quote = ""
+    previous = ":"
+    is_escaped = False
     for character in line:
         marks.append(bool(quote))
         if is_escaped:
@@ -131,7 +134,8 @@ def _replace_wide_blanks(line: str) -> str:
     quoted = _mark_quoted(line)
 
     def replace(found: re.Match[str]) -> str:
-        blanks, before = found[0], line[max(found.start() - 2, 0) : found.start()]
+        blanks = found[0]
+        before = line[max(found.start() - 2, 0) : found.start()]
         if quoted[found.start()] or not _HAS_WIDE.search(blanks):
             return blanks
         if before[-1:] in ("", ":") or line[found.end() : found.end() + 1] in ("", "#"):
@@ -147,7 +151,8 @@ def read(text: str) -> Tree:
     Raises YamlSyntaxError if the text is not a document. Duplicate keys, foreign tags and keys that are not text are
     in `Tree.problems`.
     """
-    if conflict := _CONFLICT.search(text):
+    conflict = _CONFLICT.search(text)
+    if conflict:
         message = "contains both sides of a Git merge conflict; keep one side, and delete the conflict markers"
         raise YamlSyntaxError(message, _find_line(text, conflict.start()), 1)
     if text.lstrip().startswith("```"):
@@ -162,7 +167,8 @@ def read(text: str) -> Tree:
         raise _translate_error(exc, text, composer.stack[-1].line if composer.stack else 1) from None
     except yaml.reader.ReaderError as exc:
         parsed_text = text.encode(errors="replace")[: exc.position].decode(errors="ignore")  # libyaml counts bytes
-        line, column = parsed_text.count("\n") + 1, len(parsed_text) - parsed_text.rfind("\n")
+        line = parsed_text.count("\n") + 1
+        column = len(parsed_text) - parsed_text.rfind("\n")
         raise YamlSyntaxError("contains a character that YAML does not allow", line, column) from None
     except (yaml.YAMLError, ValueError) as exc:  # ValueError: surrogates that cannot be encoded
         raise YamlSyntaxError(f"cannot be read as YAML ({printable(str(exc))})") from None
@@ -243,15 +249,18 @@ def _make_node(event: yaml.ScalarEvent | yaml.CollectionStartEvent, line: int, c
 
 def _translate_error(exc: yaml.MarkedYAMLError, text: str, innermost: int) -> YamlSyntaxError:
     """`innermost`: line of the last collection that is not closed."""
-    if fence := _FENCE.search(text):
+    fence = _FENCE.search(text)
+    if fence:
         message = "contains a Markdown code fence; keep only the lines between the opening and closing fences"
         return YamlSyntaxError(message, _find_line(text, fence.start()), 1)
-    lines, opened = split_lines(text), exc.context_mark
+    lines = split_lines(text)
+    opened = exc.context_mark
     if opened and "simple key" in (exc.context or ""):  # the parser reports a missing colon in the next line
         key = re.match(r"\s*(?:- +)*([A-Za-z_][\w.-]{0,40}):\S", lines[opened.line])
         message = f"needs a space after `{key[1]}:`" if key else "is not in the form `key: value`: the colon is missing"
         return YamlSyntaxError(message, opened.line + 1, opened.column + 1)
-    message, mark = _explain_error(exc, lines, innermost), exc.problem_mark or opened
+    message = _explain_error(exc, lines, innermost)
+    mark = exc.problem_mark or opened
     return YamlSyntaxError(message, mark.line + 1, mark.column + 1) if mark else YamlSyntaxError(message)
 
 
@@ -262,7 +271,9 @@ def _is_indented_with_tab(lines: list[str], mark: yaml.Mark | None) -> bool:
 
 def _explain_error(exc: yaml.MarkedYAMLError, lines: list[str], innermost: int) -> str:
     """libyaml's message, or the most common cause of it."""
-    problem, context, opened = exc.problem or "", exc.context or "", exc.context_mark
+    problem = exc.problem or ""
+    context = exc.context or ""
+    opened = exc.context_mark
     if "nesting depth" in problem:  # libyaml's own limit, from 0.2.6 on; it reads ahead of the events
         return f"is nested more than {MAX_DEPTH} levels deep"
     if _is_indented_with_tab(lines, exc.problem_mark):

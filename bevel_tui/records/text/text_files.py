@@ -92,7 +92,8 @@ def decode(data: bytes) -> str:
     encoding = "utf-8"
     for mark, name in _MARKS:
         if data.startswith(mark):
-            data, encoding = data[len(mark) :], name
+            data = data[len(mark) :]
+            encoding = name
             break
     else:  # ASCII letters have a zero byte beside them in UTF-16 (YAML 1.2, 5.2)
         if len(data) > 1 and not len(data) % 2 and (data[0] == 0) != (data[1] == 0):

@@ -49,7 +49,8 @@ class SimulatedCluster(ClusterState):
         self.store.close_watches()
         self.logs.close()
         if self._runner is not None:
-            runner, self._runner = self._runner, None
+            runner = self._runner
+            self._runner = None
             await runner.cleanup()
 
     async def __aenter__(self) -> Self:

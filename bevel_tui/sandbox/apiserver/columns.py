@@ -101,9 +101,11 @@ def _pod_status(obj: MutableObject) -> str:
     pod = Pod(obj)
     if pod.is_being_deleted:
         return "Terminating"
-    if init_status := _find_init_status(pod):
+    init_status = _find_init_status(pod)
+    if init_status:
         return init_status
-    reason, is_running = pod.status.text("reason") or pod.phase, False
+    reason = pod.status.text("reason") or pod.phase
+    is_running = False
     for container in reversed(pod.statuses):
         if container.waiting.reason:
             reason = container.waiting.reason
@@ -198,7 +200,8 @@ def _format_access_modes(obj: MutableObject) -> str:
 
 
 def _format_quota_usage(obj: MutableObject, *, limits: bool) -> str:
-    hard, used = obj["status"]["hard"], JsonView(obj).mapping("status", "used")
+    hard = obj["status"]["hard"]
+    used = JsonView(obj).mapping("status", "used")
     names = [n for n in sorted(hard) if n.startswith("limits.") == limits]
     return ", ".join(f"{n}: {used.get(n, 0)}/{hard[n]}" for n in names) or " "
 

@@ -48,7 +48,8 @@ class Definitions:
         live = self._store.get(RESOURCE, None, name)
         if live is None:
             return
-        spec, status = live["spec"], get_mutable(live, "status")
+        spec = live["spec"]
+        status = get_mutable(live, "status")
         storing = [v["name"] for v in spec.get("versions") or () if v.get("storage")]
         accepted_status = {
             "conditions": status.get("conditions")

@@ -69,7 +69,8 @@ class Lifecycle:
     def bind_pod(self, kind: Kind, namespace: str | None, name: str, binding: JsonView) -> None:
         """Assign a pod to a node, for a scheduler. Raises Refusal: 404, 409."""
         live = self._api.get(kind, namespace, name)
-        if node := Pod(live).pod_spec.node_name:
+        node = Pod(live).pod_spec.node_name
+        if node:
             raise conflict("pods/binding", "", name, f'pod {name} is already assigned to node "{node}"')
         self._store.put(kind.resource, {**live, "spec": {**live["spec"], "nodeName": binding.text("target", "name")}})
 
@@ -161,7 +162,8 @@ class Lifecycle:
     def _list_dependents(self, uid: str) -> Iterator[tuple[Key, MutableObject, list[Object]]]:
         """The dependents of an owner that still exist at their turn, each with the references to its other owners."""
         for key in self._store.dependents(uid):
-            if obj := self._store.get(*key):
+            obj = self._store.get(*key)
+            if obj:
                 yield key, obj, [ref for ref in obj["metadata"]["ownerReferences"] if ref.get("uid") != uid]
 
     def _review_owner(self, uid: str) -> None:

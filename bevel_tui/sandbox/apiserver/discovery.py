@@ -58,7 +58,8 @@ def _describe_resource(kind: Kind) -> dict[str, object]:
 
     entry = with_version(kind.discovery)
     entry.pop("subresources", None)
-    if subresources := kind.discovery.get("subresources"):
+    subresources = kind.discovery.get("subresources")
+    if subresources:
         entry["subresources"] = [*map(with_version, subresources)]
     return entry
 

@@ -74,7 +74,8 @@ def containers(value: object, type_: Type, path: Path = (), *, implied: bool = T
     if isinstance(value, dict) and not type_.atomic and type_.shape in {"struct", "map", "any"}:
         for key, item in value.items():
             if isinstance(item, dict | list) and item:
-                place, child = (*path, f"f:{key}"), type_.child(key)
+                place = (*path, f"f:{key}")
+                child = type_.child(key)
                 is_implied = implied and (key in type_.always or (len(place) == 1 and child.shape == "struct"))
                 inner = containers(item, child, place, implied=is_implied)
                 if not child.atomic and (isinstance(item, dict) or child.shape == "list"):
@@ -159,7 +160,8 @@ def format_path(path: Path) -> str:
     """A field in the format of messages: ``.spec.containers[name="a"].image``."""
     text = ""
     for element in path:
-        kind, element_value = element[:2], element[2:]
+        kind = element[:2]
+        element_value = element[2:]
         if kind == "f:":
             text += f".{element_value}"
         elif kind == "k:":
@@ -216,7 +218,8 @@ def _merge_list(live: list[object], config: list[object], type_: Type) -> list[o
     mergeListItems."""
     live_items = {type_.key_of(item): item for item in live}
     config_items = {type_.key_of(item): item for item in config}
-    live_keys, config_keys = list(live_items), list(config_items)
+    live_keys = list(live_items)
+    config_keys = list(config_items)
     shared = iter([key for key in config_keys if key in live_items])
     following = next(shared, None)
     merged: list[object] = []
@@ -233,7 +236,9 @@ def _merge_list(live: list[object], config: list[object], type_: Type) -> list[o
         if live_index < len(live_keys) and config_index < len(config_keys):
             if live_keys[live_index] == config_keys[config_index]:
                 take(live_keys[live_index])
-                live_index, config_index, following = live_index + 1, config_index + 1, next(shared, None)
+                live_index = live_index + 1
+                config_index = config_index + 1
+                following = next(shared, None)
                 continue
             if live_keys[live_index] in config_items and following is not None and following != live_keys[live_index]:
                 live_index += 1

@@ -20,7 +20,8 @@ _LEASES = "kube-node-lease"
 #: seconds for which an API server tries to connect to a kubelet
 _DIAL_TIMEOUT = 30.0
 #: the usage of an idle container
-_IDLE_CORES, _IDLE_BYTES = 0.02, 16 << 20
+_IDLE_CORES = 0.02
+_IDLE_BYTES = 16 << 20
 _INODES = 65536
 
 

@@ -49,7 +49,8 @@ def json_patch(target: object, operations: object) -> object:
 
 
 def _apply_operation(document: object, operation: dict[str, Any]) -> object:
-    op, path = operation.get("op"), _parse_pointer(operation["path"])
+    op = operation.get("op")
+    path = _parse_pointer(operation["path"])
     match op:
         case "add":
             return _add_value(document, path, copy_tree(operation.get("value")))
@@ -232,7 +233,8 @@ def _order_items(items: list[object], order: list[object], key: str | None, old:
     other_items = [item for item in items if identity(item) not in patch_order]
     result = []
     while other_items and ordered_items:
-        other_identity, ordered_identity = identity(other_items[0]), identity(ordered_items[0])
+        other_identity = identity(other_items[0])
+        ordered_identity = identity(ordered_items[0])
         other_is_first = (
             other_identity in old_order
             and ordered_identity in old_order

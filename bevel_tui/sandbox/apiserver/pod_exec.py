@@ -115,7 +115,8 @@ async def _send_result(socket: web.WebSocketResponse, result: CommandResult) -> 
     await _send(socket, _STDOUT, result.output.encode())
     await _send(socket, _STDERR, result.errors.encode())
     status: dict[str, object] = {"metadata": {}, "status": "Success"}
-    if code := result.code:
+    code = result.code
+    if code:
         status |= {
             "status": "Failure",
             "message": f"command terminated with non-zero exit code: exit code {code}",

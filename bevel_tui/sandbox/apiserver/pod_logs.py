@@ -12,7 +12,8 @@ from bevel_tui.sandbox.apiserver.state import ClusterState
 
 def container_of(pod: MutableObject, asked: str | None) -> str:
     """The container that a request refers to. Raises Refusal(400) with Kubernetes' wording."""
-    name, spec = pod["metadata"]["name"], Pod(pod).pod_spec
+    name = pod["metadata"]["name"]
+    spec = Pod(pod).pod_spec
     mains = [container.name for container in spec.containers]
     inits = [container.name for container in spec.init_containers]
     if asked:
@@ -28,7 +29,8 @@ def container_of(pod: MutableObject, asked: str | None) -> str:
 async def pod_log(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
     """Answer pods/log with tailLines, since*, timestamps, previous and follow. Raises Refusal(400)."""
     query = request.query
-    namespace, name = pod["metadata"]["namespace"], pod["metadata"]["name"]
+    namespace = pod["metadata"]["namespace"]
+    name = pod["metadata"]["name"]
     container = container_of(pod, query.get("container"))
     previous = query.get("previous") in {"true", "1"}
     log = cluster.logs.get(namespace, name, container, previous=previous)

@@ -111,7 +111,8 @@ def _decode_value(raw: int | bytes, type_: schema.Type) -> object:
 
 def _decode_time(raw: bytes, *, micro: bool) -> str | None:
     parts = dict(decode_fields(raw))
-    seconds, nanos = int(parts.get(1, 0)), int(parts.get(2, 0))
+    seconds = int(parts.get(1, 0))
+    nanos = int(parts.get(2, 0))
     if not raw or seconds >> 63:  # Go's zero time lies before 1970
         return None
     moment = datetime.datetime.fromtimestamp(seconds, datetime.UTC)

@@ -103,7 +103,8 @@ class AccessControl:
         if MASTERS in user.groups or resource not in {_ROLES, _CLUSTER_ROLES, _ROLE_BINDINGS, _CLUSTER_ROLE_BINDINGS}:
             return
         plural, _, group = resource.partition(".")
-        namespace, name = obj["metadata"].get("namespace") or "", obj["metadata"]["name"]
+        namespace = obj["metadata"].get("namespace") or ""
+        name = obj["metadata"]["name"]
         if resource in {_ROLES, _CLUSTER_ROLES}:
             free = Attributes("escalate", group, plural, "", namespace, name)
             rules = obj.get("rules") or ()
@@ -156,7 +157,8 @@ def _is_public(path: str) -> bool:
 
 def _binds_user(binding: MutableObject, user: User) -> bool:
     for subject in binding.get("subjects") or ():
-        kind, name = subject.get("kind"), subject.get("name")
+        kind = subject.get("kind")
+        name = subject.get("name")
         if kind == "User" and name == user.name:
             return True
         if kind == "Group" and name in user.groups:
@@ -230,7 +232,8 @@ def answer_review(access: AccessControl, user: User, kind: str, body: object, na
     if bool(spec.get("resourceAttributes")) == bool(spec.get("nonResourceAttributes")):
         text = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
         raise invalid("", "authorization.k8s.io", "", [wrong("spec.resourceAttributes", None, text)])
-    resource, other = spec.part("resourceAttributes"), spec.part("nonResourceAttributes")
+    resource = spec.part("resourceAttributes")
+    other = spec.part("nonResourceAttributes")
     attributes = Attributes(
         verb=resource.text("verb") or other.text("verb"),
         group=resource.text("group"),

@@ -68,9 +68,15 @@ class ResourceRequest:
     def __init__(
         self, cluster: ClusterState, request: web.BaseRequest, target: RequestTarget, verb: str, user: rbac.User
     ) -> None:
-        self._cluster, self._api, self._store = cluster, cluster.api, cluster.store
-        self._request, self._query, self._accept = request, request.query, request.headers.get("Accept", "")
-        self._target, self._verb, self._user = target, verb, user
+        self._cluster = cluster
+        self._api = cluster.api
+        self._store = cluster.store
+        self._request = request
+        self._query = request.query
+        self._accept = request.headers.get("Accept", "")
+        self._target = target
+        self._verb = verb
+        self._user = user
         self._kind = _find_kind(cluster.kinds, target, verb)
         #: the first arguments of the verbs for one object
         self._place = (self._kind, target.namespace, target.name or "")
@@ -116,7 +122,8 @@ class ResourceRequest:
     # ------------------------------------------------------------ reading
 
     def _build_predicate(self) -> selectors.Predicate | None:
-        labels, fields = self._query.get("labelSelector"), self._query.get("fieldSelector")
+        labels = self._query.get("labelSelector")
+        fields = self._query.get("fieldSelector")
         label_predicate = selectors.parse_labels(labels) if labels else None
         return selectors.combine(label_predicate, selectors.parse_fields(fields, self._kind) if fields else None)
 
@@ -125,7 +132,8 @@ class ResourceRequest:
 
     def _find_list_start(self) -> tuple[int, tuple[str, str] | None]:
         """The version of a list, and the last key of its previous page. Raises Refusal: 400, 410, 504."""
-        store, query = self._store, self._query
+        store = self._store
+        query = self._query
         selectors.check_parameters(query)
         requested_version = parse_version(query["resourceVersion"]) if query.get("resourceVersion") else 0
         if requested_version > store.version:
@@ -175,7 +183,8 @@ class ResourceRequest:
                 return table.partial_metadata(obj)
             return _convert_version(obj, self._kind)
 
-        matches, interval = self._build_predicate(), self._cluster.bookmark_interval
+        matches = self._build_predicate()
+        interval = self._cluster.bookmark_interval
         stream = Stream(self._store, self._kind, self._target.namespace, self._query, matches, render, interval)
         response = web.StreamResponse(headers=_HEADERS)
         await stream.send(self._request, response)
@@ -185,7 +194,8 @@ class ResourceRequest:
 
     async def _read_write(self) -> tuple[object, Write]:
         """The body and the parameters of a write."""
-        body, agent = await Body.read(self._request), self._request.headers.get("User-Agent", "")
+        body = await Body.read(self._request)
+        agent = self._request.headers.get("User-Agent", "")
         return body.value, Write(
             manager=self._query.get("fieldManager") or agent.partition("/")[0][:128] or "unknown",
             dry_run=_is_dry_run(self._query),
@@ -235,13 +245,15 @@ class ResourceRequest:
         for key, parse in _DELETE_OPTIONS.items():
             if key not in options and self._query.get(key):
                 options[key] = parse(self._query[key])
-        if (policy := options.get("propagationPolicy")) not in {None, "Orphan", "Background", "Foreground"}:
+        policy = options.get("propagationPolicy")
+        if policy not in {None, "Orphan", "Background", "Foreground"}:
             cause = unsupported("propagationPolicy", policy, ["Foreground", "Background", "Orphan", "nil"])
             raise invalid("DeleteOptions", "meta.k8s.io", "", [cause])
         return options
 
     async def _delete_collection(self) -> web.Response:
-        kind, options = self._kind, await self._read_delete_options()
+        kind = self._kind
+        options = await self._read_delete_options()
         items = []
         for obj in map(KubeObject, self._list_matching(self._build_predicate())):
             dry = _is_dry_run(self._query)
@@ -252,9 +264,12 @@ class ResourceRequest:
     # ------------------------------------------------------------ subresources
 
     async def _answer_subresource(self) -> web.StreamResponse:
-        sub, verb, is_pod = self._target.subresource, self._verb, self._kind.resource == "pods"
+        sub = self._target.subresource
+        verb = self._verb
+        is_pod = self._kind.resource == "pods"
         if is_pod and verb == "create" and sub in {"binding", "eviction"}:
-            body, lifecycle = JsonView((await Body.read(self._request)).value), self._cluster.lifecycle
+            body = JsonView((await Body.read(self._request)).value)
+            lifecycle = self._cluster.lifecycle
             if sub == "binding":
                 lifecycle.bind_pod(*self._place, body)
             else:  # without disruption budgets

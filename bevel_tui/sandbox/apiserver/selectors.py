@@ -27,7 +27,9 @@ def parse_labels(selector: str) -> Predicate:
 
 def _split_selector(selector: str) -> list[str]:
     """The parts between commas outside of parentheses."""
-    parts, depth, start = [], 0, 0
+    parts = []
+    depth = 0
+    start = 0
     for position, char in enumerate(selector):
         depth += (char == "(") - (char == ")")
         if char == "," and not depth:
@@ -38,16 +40,19 @@ def _split_selector(selector: str) -> list[str]:
 
 
 def _parse_requirement(part: str) -> Predicate:
-    if part_match := _SET.match(part):
+    part_match = _SET.match(part)
+    if part_match:
         values = {value.strip() for value in part_match[3].split(",")}
         among = _label_among(part_match[1], values)
         return among if part_match[2] == "in" else _negate(among)
-    if part_match := _EQUAL.match(part):
+    part_match = _EQUAL.match(part)
+    if part_match:
         key, operator, value = part_match.groups()
         if operator in "<>":
             return _compare_label(key, operator, value)
         return _label_among(key, {value}) if operator != "!=" else _negate(_label_among(key, {value}))
-    if part_match := _EXISTS.match(part):
+    part_match = _EXISTS.match(part)
+    if part_match:
         return _negate(_has_label(part_match[2])) if part_match[1] else _has_label(part_match[2])
     tokens = part.split()
     if part.strip()[:1] in {"=", "<", ">", "(", ")"}:

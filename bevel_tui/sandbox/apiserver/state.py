@@ -156,7 +156,8 @@ class VolumeFiles:
 
 
 def _pack_ledger(content: bytes) -> bytes:
-    packed, entry = io.BytesIO(), tarfile.TarInfo("ledger")
+    packed = io.BytesIO()
+    entry = tarfile.TarInfo("ledger")
     entry.size = len(content)
     with tarfile.open(fileobj=packed, mode="w:gz") as archive:
         archive.addfile(entry, io.BytesIO(content))

@@ -57,7 +57,8 @@ class StoreWatcher:
         await self._ready.wait()
 
     def take(self) -> list[StoreEvent]:
-        taken_events, self.events = self.events, []
+        taken_events = self.events
+        self.events = []
         if not self.closed:
             self._ready.clear()
         return taken_events
@@ -124,7 +125,8 @@ class Store:
     def put(self, resource: str, obj: MutableObject) -> MutableObject:
         """Store a new or changed object with the next version. Returns the stored object."""
         meta = obj["metadata"]
-        namespace, name = meta.get("namespace") or "", meta["name"]
+        namespace = meta.get("namespace") or ""
+        name = meta["name"]
         collection = self.collection(resource)
         old = collection.get(namespace, name)
         self.version += 1

@@ -24,14 +24,19 @@ def parse_path(path: str) -> RequestTarget | None:
     """The resource in a path. None for a path without a resource (``/api/v1``, ``/version``)."""
     parts = [part for part in path.split("/") if part]
     if len(parts) >= 3 and parts[0] == "api":
-        group, version, segments = "", parts[1], parts[2:]
+        group = ""
+        version = parts[1]
+        segments = parts[2:]
     elif len(parts) >= 4 and parts[0] == "apis":
-        group, version, segments = parts[1], parts[2], parts[3:]
+        group = parts[1]
+        version = parts[2]
+        segments = parts[3:]
     else:
         return None
     namespace = None
     if segments[0] == "namespaces" and len(segments) >= 3 and segments[2] not in {"status", "finalize"}:
-        namespace, segments = segments[1], segments[2:]
+        namespace = segments[1]
+        segments = segments[2:]
     if len(segments) > 3 and (segments[0], segments[2]) != ("nodes", "proxy"):
         raise no_such_path()
     name = segments[1] if len(segments) > 1 else None

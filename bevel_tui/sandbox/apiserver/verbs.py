@@ -167,7 +167,8 @@ class Api:
         """The object reduced to its kind's fields, in the namespace of the request."""
         if not isinstance(obj, dict):
             raise bad_request("the request body holds no object")
-        version, name = obj.get("apiVersion"), obj.get("kind")
+        version = obj.get("apiVersion")
+        name = obj.get("kind")
         if not version and not name and not kind.custom:
             obj["apiVersion"], obj["kind"] = version, name = kind.api_version, kind.kind
         if not name:
@@ -247,14 +248,16 @@ class Api:
             defaults.allocate_addresses(obj, old, self.store.collection("services").all(None))
         elif kind.resource == "persistentvolumeclaims" and old is None and "storageClassName" not in obj["spec"]:
             classes = map(KubeObject, self.store.collection("storageclasses.storage.k8s.io").all(None))
-            if default_classes := [c for c in classes if c.annotations.get(defaults.DEFAULT_CLASS) == "true"]:
+            default_classes = [c for c in classes if c.annotations.get(defaults.DEFAULT_CLASS) == "true"]
+            if default_classes:
                 newest = max(default_classes, key=lambda c: (c.meta.text("creationTimestamp"), c.name))
                 obj["spec"]["storageClassName"] = newest.name
         elif kind.resource == "pods" and old is None:
             mesh_injection.inject_proxies(self.store, obj)
             quota.apply_limits(self.store, obj)
             obj["status"]["qosClass"] = pod_defaults.quality_of_service(obj)
-            namespace, account = obj["metadata"]["namespace"], obj["spec"]["serviceAccountName"]
+            namespace = obj["metadata"]["namespace"]
+            account = obj["spec"]["serviceAccountName"]
             service_account = self.store.get("serviceaccounts", namespace, account)
             if service_account is None:
                 lookup_error = (
@@ -279,7 +282,8 @@ class Api:
         self, kind: Kind, live: MutableObject, obj: MutableObject, write: Write, *, owned: bool = False
     ) -> MutableObject:
         """Replace a stored object. `owned`: managedFields are already up to date (apply)."""
-        old, new = live["metadata"], obj["metadata"]
+        old = live["metadata"]
+        new = obj["metadata"]
         name = old["name"]
         if new.get("resourceVersion") and new["resourceVersion"] != old["resourceVersion"]:
             raise conflict(kind.plural, kind.group, name)

@@ -135,7 +135,8 @@ class Stream:
         for lines in iter(lambda: list(itertools.islice(self._initial, 64)), []):
             await response.write(b"".join(lines))
         while True:
-            if lines := [line for event in self._watcher.take() for line in self._encode_event(event)]:
+            lines = [line for event in self._watcher.take() for line in self._encode_event(event)]
+            if lines:
                 await response.write(b"".join(lines))
                 continue
             current_time = loop.time()

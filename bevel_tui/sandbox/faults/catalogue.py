@@ -14,7 +14,9 @@ from bevel_tui.sandbox.workloads.fault import Fault
 def _read_faults() -> Iterator[Fault]:
     text = Path(__file__).with_name("faults.toml").read_text(encoding="utf-8")
     for name, entry in tomllib.loads(text).items():
-        code, description, script = entry.pop("code"), entry.pop("what"), entry.pop("script", "")
+        code = entry.pop("code")
+        description = entry.pop("what")
+        script = entry.pop("script", "")
         lines = tuple(entry.pop("lines", ()))
         yield Fault(name, code, description, FaultEffect(**entry, lines=lines) if entry else None, script)
 

@@ -43,7 +43,8 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
     cluster, slash, object_pattern = target.partition("/")
     for name, site in world.sites.items():
         if fault.script in SPACES and not slash:
-            cluster, object_pattern = "*", target
+            cluster = "*"
+            object_pattern = target
         if fnmatch.fnmatch(name, cluster):
             change = SPACES.get(fault.script) or SCRIPTS[fault.script]
             healers.append(await change(site, servers.get(name), object_pattern or "*"))

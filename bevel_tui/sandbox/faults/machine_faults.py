@@ -67,7 +67,8 @@ async def return_late(world: World, servers: Servers, target: str) -> Heal:
         await asyncio.sleep(1.5 * LATENESS)
         for cluster, pod in _list_running_pods(world, target):
             for container in pod.pod_spec.containers:
-                if running := world.find_container(cluster, str(pod.namespace), pod.name, container.name):
+                running = world.find_container(cluster, str(pod.namespace), pod.name, container.name)
+                if running:
                     running.end(0)
 
     return partial(stop_tasks, asyncio.create_task(restart()))

@@ -115,10 +115,12 @@ async def security_constraint(site: Site, server: SimulatedCluster | None, targe
     the constraint anyuid [openshift: apiserver-library-go, securitycontextconstraints/sccadmission]."""
     if server is None:
         raise ValueError("only simulated API servers refuse what real ones would allow")
-    role, store = "system:openshift:scc:anyuid", server.store
+    role = "system:openshift:scc:anyuid"
+    store = server.store
 
     def plugin(kind: Kind, obj: MutableObject) -> None:
-        namespace, account = obj["metadata"].get("namespace"), Pod(obj).spec.get("serviceAccountName")
+        namespace = obj["metadata"].get("namespace")
+        account = Pod(obj).spec.get("serviceAccountName")
         if kind.resource != "pods" or not fnmatch.fnmatch(str(namespace), target):
             return
         bindings = store.collection("rolebindings.rbac.authorization.k8s.io").all(namespace)
@@ -192,7 +194,8 @@ async def service_selector(site: Site, server: SimulatedCluster | None, target: 
     """Change the selector of a Service."""
 
     async def mistype(service: KubeObject, healers: list[Heal]) -> None:
-        selector, update = KubeService(service).selector, site.cluster_writer.update
+        selector = KubeService(service).selector
+        update = site.cluster_writer.update
         healers.append(partial(update, service, spec={"selector": {**selector, "mistyped": None}}))
         await update(service, spec={"selector": {**dict.fromkeys(selector), "mistyped": "yes"}})
 

@@ -234,7 +234,8 @@ class Gateways:
         if is_hung(self.world, component):
             await _accept(connection, SilentServer)
             return
-        context, protocol = None, component.serves.protocol
+        context = None
+        protocol = component.serves.protocol
         if component.serves.tls is not None:
             if component.certificate is None or component.key is None:
                 raise Unreachable("the component has no certificate")

@@ -75,7 +75,8 @@ class Grpc(asyncio.Protocol):
         from h2.config import H2Configuration
         from h2.connection import H2Connection
 
-        self._world, self._component = world, component
+        self._world = world
+        self._component = component
         self._transport: asyncio.Transport | None = None
         self._connection = H2Connection(H2Configuration(client_side=False, header_encoding="utf-8"))
         #: by stream: the path and the body of requests, and the part of responses that flow control holds back

@@ -253,7 +253,8 @@ def mapping_target(view: WatchCache, host: str, path: str) -> RouteBackend | Non
     ranked_mappings = []
     for mapping in view.all("Mapping"):
         spec = mapping["spec"]
-        pattern, prefix = spec.get("hostname") or spec.get("host") or "", spec.get("prefix", "/")
+        pattern = spec.get("hostname") or spec.get("host") or ""
+        prefix = spec.get("prefix", "/")
         if pattern and covers_host(pattern, host) and path.startswith(prefix):
             ranked_mappings.append(((_rank_pattern(pattern), len(prefix)), mapping))
     if not ranked_mappings:
@@ -278,7 +279,8 @@ def service_target(text: str, namespace: str, *, secure: bool = False, upgrade: 
     """Parse a Mapping's service, ``[http[s]://]service[.namespace[.svc...]][:port]``, as Ambassador does."""
     scheme, separator, address = text.partition("://")
     if not separator:
-        scheme, address = "", text
+        scheme = ""
+        address = text
     secure = secure or scheme == "https"
     host, _, port = address.partition(":")
     labels = host.split(".")

@@ -52,7 +52,8 @@ async def imitate_k3s(world: World, site: Site, server: SimulatedCluster) -> Non
 async def imitate_rke2(world: World, site: Site, server: SimulatedCluster) -> None:
     """Run ServiceLB, and ingress-nginx on host ports."""
     await _run_service_lb(world, site, server, "rke2", "--enable-servicelb")
-    name, image = "rke2-ingress-nginx-controller", "rancher/nginx-ingress-controller:v1.12.1-hardened3"
+    name = "rke2-ingress-nginx-controller"
+    image = "rancher/nginx-ingress-controller:v1.12.1-hardened3"
     await site.cluster_writer.create(build_host_port_daemon(name, image, _WEB_PORTS, {"app": name}))
     await _wait_for_host_ports(site)
 

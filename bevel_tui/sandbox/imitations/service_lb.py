@@ -9,7 +9,8 @@ from bevel_tui.sandbox.workloads.controller import Controller, Key
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 
-_NAMESPACE, _NAME = "svccontroller.k3s.cattle.io/svcnamespace", "svccontroller.k3s.cattle.io/svcname"
+_NAMESPACE = "svccontroller.k3s.cattle.io/svcnamespace"
+_NAME = "svccontroller.k3s.cattle.io/svcname"
 
 
 def build_host_port_daemon(name: str, image: str, ports: Iterable[int], labels: Mapping[str, str]) -> MutableObject:
@@ -23,7 +24,8 @@ def build_host_port_daemon(name: str, image: str, ports: Iterable[int], labels: 
 class ServiceLb(Controller):
     """Gives a Service the addresses of the nodes on which its pods were scheduled."""
 
-    kind, component = "Service", "service-lb-controller"
+    kind = "Service"
+    component = "service-lb-controller"
 
     def __init__(self, world: World, site: Site) -> None:
         super().__init__(world, site)

@@ -130,7 +130,8 @@ class ActiveFaults:
 def target_matches(target: str, cluster: str, obj: Object) -> bool:
     """Whether a target pattern matches an object."""
     meta = obj["metadata"]
-    name, namespace = str(meta["name"]), str(meta.get("namespace") or "")
+    name = str(meta["name"])
+    namespace = str(meta.get("namespace") or "")
     return any(
         fnmatch.fnmatch(each, target)
         for each in (name, namespace, f"{namespace}/{name}", cluster, f"{cluster}/{namespace}/{name}")

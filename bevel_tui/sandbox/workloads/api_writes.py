@@ -94,7 +94,8 @@ class ClusterWriter:
 
     async def bind(self, pod: Object, node: str) -> None:
         """Assign a pod to a node, as the scheduler does. Raises ApiError."""
-        namespace, name = pod["metadata"]["namespace"], pod["metadata"]["name"]
+        namespace = pod["metadata"]["namespace"]
+        name = pod["metadata"]["name"]
         path = f"/api/v1/namespaces/{namespace}/pods/{name}/binding"
         body = build_object("Binding", namespace, name, target={"apiVersion": "v1", "kind": "Node", "name": node})
         await insist(lambda: self.client.request("POST", path, body=body), 409)  # an earlier attempt lost its answer

@@ -38,7 +38,8 @@ def reached_by_http(world: World, site: Site, namespace: str, url: str, accepts:
     none, if only one side uses TLS, or if the client does not accept the certificate (PEM)."""
     parts = urlsplit(url)
     secure = parts.scheme == "https"
-    host, port = parts.hostname or "", parts.port or (443 if secure else 80)
+    host = parts.hostname or ""
+    port = parts.port or (443 if secure else 80)
     with suppress(Unreachable):
         local = in_cluster(world, site, host, port, namespace)
         if local is not None:
@@ -79,7 +80,8 @@ def _through_gateway(
 
 #: the address of the name service, and the labels of its pods and their namespace
 ADDRESS = "10.96.0.10"
-_PODS, _SPACE = {"k8s-app": "kube-dns"}, {"kubernetes.io/metadata.name": "kube-system"}
+_PODS = {"k8s-app": "kube-dns"}
+_SPACE = {"kubernetes.io/metadata.name": "kube-system"}
 _PORTS = {None, 53, "53", "dns"}
 
 
@@ -97,7 +99,8 @@ def resolves(view: WatchCache, pod: Object) -> bool:
 
 
 def _rule_allows_dns(rule: Object) -> bool:
-    ports, peers = rule.get("ports") or (), rule.get("to") or ()
+    ports = rule.get("ports") or ()
+    peers = rule.get("to") or ()
     allows_port = any(port.get("port") in _PORTS and port.get("protocol", "TCP") == "UDP" for port in ports)
     return (not ports or allows_port) and (not peers or any(map(_peer_reaches_dns, peers)))
 
@@ -109,5 +112,6 @@ def _peer_reaches_dns(peer: Object) -> bool:
     if block:
         inside = ip_address(ADDRESS) in ip_network(block["cidr"], strict=False)
         return inside and not any(ip_address(ADDRESS) in ip_network(each, strict=False) for each in block.get("except") or ())  # fmt: skip
-    space, pods = peer.get("namespaceSelector"), JsonView(peer).part("podSelector")
+    space = peer.get("namespaceSelector")
+    pods = JsonView(peer).part("podSelector")
     return space is not None and matches_selector(space, _SPACE) and matches_selector(pods, _PODS)

@@ -84,7 +84,8 @@ class ContainerRun:
 
     def __init__(self, pod: RunningPod, spec: Object, *, init: bool) -> None:
         self.pod = pod
-        self.world, self.site = pod.world, pod.site
+        self.world = pod.world
+        self.site = pod.site
         self.spec = spec
         self.init = init
         self.name: str = spec["name"]
@@ -135,7 +136,8 @@ class ContainerRun:
         if status is None:
             return False
         self.restarts = status.restarts
-        self._last, self._state = dict(status.part("lastState")), dict(status.part("state"))
+        self._last = dict(status.part("lastState"))
+        self._state = dict(status.part("state"))
         if "terminated" in self._state:
             self.finished = self.started = True
             self._restored = self._state["terminated"].get("exitCode") == 0
@@ -212,7 +214,8 @@ class ContainerRun:
 
     async def _wait_for_pull(self, image: str) -> None:
         """Wait while a fault prevents the pull, with the kubelet's attempts, errors and back-off."""
-        world, pod = self.world, self.pod
+        world = self.world
+        pod = self.pod
         while (trouble := world.active_faults.at("pull", pod.site.name, pod.pod, image)) is not None:
             message = trouble.words(pod.pod, image)
             if trouble.reason == "InvalidImageName":
@@ -224,7 +227,8 @@ class ContainerRun:
                 await self._fail_pull(image, message, message, BACKOFF_SECONDS)
 
     async def _configure(self) -> None:
-        world, pod = self.world, self.pod
+        world = self.world
+        pod = self.pod
         while (trouble := world.active_faults.at("configure", pod.site.name, pod.pod)) is not None:
             pod.event("Warning", "Failed", f"Error: {trouble.words(pod.pod)}")
             await self._wait(trouble.reason, trouble.words(pod.pod))
@@ -276,7 +280,8 @@ class ContainerRun:
 
     async def _run_server(self) -> int:
         """Run a server until it is ended. A fault that was active at its start is logged repeatedly."""
-        world, count = self.world, 0
+        world = self.world
+        count = 0
         trouble = world.active_faults.at("serve", self.site.name, self.pod.pod)
         while trouble is not None and not self._end.done():
             for line in trouble.lines:
@@ -284,12 +289,14 @@ class ContainerRun:
             await self._flush()
             count += 10
             await asyncio.wait([self._end], timeout=SAY_SECONDS / world.clock.speed)
-        code, self._end = await self._end, asyncio.get_running_loop().create_future()
+        code = await self._end
+        self._end = asyncio.get_running_loop().create_future()
         return code
 
     def _is_volume_full(self, trouble: FaultEffect) -> bool:
         """Whether the sizes of the pod's volumes are unchanged since they were first full."""
-        view, key = self.site.view, (self.pod.namespace, self.pod.name)
+        view = self.site.view
+        key = (self.pod.namespace, self.pod.name)
         claims = [view.read("PersistentVolumeClaim", self.pod.namespace, name) for name in claim_names(self.pod.pod)]
         sizes = [claim.status.text("capacity", "storage") for claim in claims]
         return not trouble.fills or self.world.active_faults.full.setdefault(key, sizes) == sizes
@@ -408,7 +415,8 @@ class ContainerRun:
         self.started = False
         if self.restarts == 0:
             await self.pod.publish()
-            self._last, self.restarts = self._state, 1
+            self._last = self._state
+            self.restarts = 1
             await self.world.clock.sleep(SYNC_SECONDS)
             return
         self._last = self._state
@@ -426,15 +434,18 @@ class ContainerRun:
         self._lines.append(line)
 
     async def _flush(self, *, end: bool = False) -> None:
-        lines, self._lines = self._lines, []
-        restart, self._fresh = self._fresh and self.restarts > 0, False
+        lines = self._lines
+        self._lines = []
+        restart = self._fresh and self.restarts > 0
+        self._fresh = False
         if lines or end or restart:
             await self.site.logs(self.pod.namespace, self.pod.name, self.name, lines, restart=restart, end=end)
 
 
 def _guess_exit_code(command_line: str, is_task: bool) -> int | None:
     """The exit code of an unknown container, None if it keeps running. Manual tests can use ``exit 3`` or ``false``."""
-    if match := re.search(r"\bexit (\d+)$", command_line):
+    match = re.search(r"\bexit (\d+)$", command_line)
+    if match:
         return int(match.group(1))
     if command_line in {"false", "/bin/false"}:
         return 1

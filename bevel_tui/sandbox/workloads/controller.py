@@ -22,8 +22,11 @@ class Controller:
     component: str
 
     def __init__(self, world: World, site: Site) -> None:
-        self.world, self.site = world, site
-        self.clock, self.view, self.writer = world.clock, site.view, site.cluster_writer
+        self.world = world
+        self.site = site
+        self.clock = world.clock
+        self.view = site.view
+        self.writer = site.cluster_writer
         self._keys: dict[Key, None] = {}
         self._wake = asyncio.Event()
         self.view.listen([self.kind], self._handle_change)

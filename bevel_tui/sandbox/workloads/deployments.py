@@ -82,7 +82,8 @@ class Deployments(WorkloadController):
         metadata = {"labels": dict(template["metadata"]["labels"]), "annotations": annotations, **owned_by(owner)}
         spec = {"replicas": wanted_replicas, "selector": selector, "template": template}
         replica_set = build_object("ReplicaSet", owner["metadata"]["namespace"], name, metadata, spec=spec)
-        if created_set := await self.writer.create(replica_set):
+        created_set = await self.writer.create(replica_set)
+        if created_set:
             message = f"Scaled up replica set {name} from 0 to {wanted_replicas}"
             self._record_event(owner, "Normal", "ScalingReplicaSet", message)
             await self.writer.update(owner, metadata={"annotations": annotations})
@@ -128,7 +129,8 @@ class DaemonSets(WorkloadController):
 
     async def _sync(self, owner: MutableObject) -> None:
         nodes = [n["metadata"]["name"] for n in self.view.all("Node")]
-        label, digest = "controller-revision-hash", template_hash(owner["spec"]["template"])
+        label = "controller-revision-hash"
+        digest = template_hash(owner["spec"]["template"])
         labels = {label: digest}
         pods = [p for p in self._list_dependents(owner) if not p["metadata"].get("deletionTimestamp")]
         outdated = [p for p in pods if p["metadata"]["labels"].get(label) != digest]

@@ -296,7 +296,8 @@ def _create_client_context(trust: bytes | None) -> ssl.SSLContext:
     context = ssl.create_default_context(cadata=trust.decode() if trust else None)
     context.verify_flags = (context.verify_flags & ~ssl.VERIFY_X509_STRICT) | ssl.VERIFY_X509_PARTIAL_CHAIN
     if trust is None:
-        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+        context.check_hostname = False
+        context.verify_mode = ssl.CERT_NONE
     return context
 
 
@@ -318,7 +319,8 @@ async def request(
     """
     parts = urlsplit(url)
     secure = parts.scheme == "https"
-    host, port = parts.hostname or "", parts.port or (443 if secure else 80)
+    host = parts.hostname or ""
+    port = parts.port or (443 if secure else 80)
     path = parts.path or "/"
     component = in_cluster(context.world, context.site, host, port, context.namespace)
     if component is not None:

@@ -22,7 +22,8 @@ from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_p
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.tasks import gather_or_stop
 
-INSIDE, INSIDE_NAMESPACE = "bevel-tui-sandbox-inside", "kube-system"
+INSIDE = "bevel-tui-sandbox-inside"
+INSIDE_NAMESPACE = "kube-system"
 
 
 def own_role(pod: Object) -> str:
@@ -42,7 +43,8 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
 
 
 async def _answer_question(world: World, site: Site, question: HostQuestion, patience: float) -> list[str]:
-    faults, host = InsideFaults(site), question.host
+    faults = InsideFaults(site)
+    host = question.host
     addresses = faults.names(host)
     if addresses is None:
         addresses = [host] if is_ip(host) else _resolve_host(world, site, host)
@@ -88,7 +90,8 @@ def _resolve_host(world: World, site: Site, host: str) -> list[str]:
 
 def _check_service(world: World, site: Site, host: str, port: int, kind: str, failure: str | None) -> tuple[str, str]:
     """The kind and the result of a line about a Service: a connection, a certificate, or the component's answer."""
-    component, refusal = None, "timeout"
+    component = None
+    refusal = "timeout"
     try:
         component = None if failure else in_cluster(world, site, host, port)
     except Unreachable as no:
@@ -127,7 +130,8 @@ class InsideFaults:
 
     def _parse_lines(self, key: str) -> Iterator[list[str]]:
         for line in self._data.get(key, "").splitlines():
-            if fields := line.split():
+            fields = line.split()
+            if fields:
                 yield fields
 
     def names(self, host: str) -> list[str] | None:

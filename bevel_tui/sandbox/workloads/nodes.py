@@ -86,7 +86,8 @@ def sum_requests(pod: Object) -> dict[str, Decimal]:
     totals = {"cpu": Decimal(0), "memory": Decimal(0)}
     for container in Pod(pod).pod_spec.containers:
         for resource in totals:
-            if amount := container.requests.get(resource):
+            amount = container.requests.get(resource)
+            if amount:
                 totals[resource] += quantity(amount)
     return totals
 
@@ -127,7 +128,8 @@ def find_node(view: WatchCache, pod: Object, chosen: Mapping[str, str]) -> tuple
     ranks: dict[str, tuple[int, int]] = {}
     for node in nodes:
         placed_pods = _list_placed_pods(view, node.name)
-        if reason := _find_obstacle(Pod(pod), node, placed_pods):
+        reason = _find_obstacle(Pod(pod), node, placed_pods)
+        if reason:
             reasons[reason] += 1
         else:
             ranks[node.name] = (_weigh_neighbours(view, Pod(pod), node, chosen), len(placed_pods))
@@ -171,7 +173,8 @@ def _weigh_neighbours(view: WatchCache, pod: Pod, node: KubeObject, chosen: Mapp
         terms.append((preference["weight"], preference.part("podAffinityTerm")))
     total = 0
     for weight, term in terms:
-        key, wanted_labels = term["topologyKey"], term.mapping("labelSelector", "matchLabels")
+        key = term["topologyKey"]
+        wanted_labels = term.mapping("labelSelector", "matchLabels")
         if key not in labels:
             continue
         near = {other.name for other in view.read_all("Node") if other.labels.get(key) == labels[key]}

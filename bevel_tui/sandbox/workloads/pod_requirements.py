@@ -189,7 +189,8 @@ def claim_names(pod: Object) -> list[str]:
 def held_elsewhere(view: WatchCache, pod: Object) -> str:
     """The attach controller's message if pods on other nodes use one of the pod's volumes, and only one node may.
     Otherwise empty."""
-    namespace, node = pod["metadata"]["namespace"], pod["spec"].get("nodeName")
+    namespace = pod["metadata"]["namespace"]
+    node = pod["spec"].get("nodeName")
     for name in claim_names(pod):
         claim = view.read("PersistentVolumeClaim", namespace, name)
         if set(claim.spec.texts("accessModes")) & {"ReadWriteMany", "ReadOnlyMany"}:

@@ -27,7 +27,8 @@ CREATE_SECONDS = 0.3
 RETRY_SECONDS = 10.0
 #: initial and maximum delay between two mounts of a volume, doubled each time [kubernetes:
 #: pkg/util/goroutinemap/exponentialbackoff]
-MOUNT_SECONDS, MOUNT_LIMIT = 0.5, 122.0
+MOUNT_SECONDS = 0.5
+MOUNT_LIMIT = 122.0
 
 
 class Kubelet:

@@ -19,7 +19,8 @@ class Unreachable(Exception):  # noqa: N818 - what happened, in the words of the
 
 def endpoint_pods(site: Site, service: Object) -> list[Object]:
     """The ready pods in the Service's EndpointSlices."""
-    namespace, name = service["metadata"]["namespace"], service["metadata"]["name"]
+    namespace = service["metadata"]["namespace"]
+    name = service["metadata"]["name"]
     ready_pods: list[Object] = []
     for endpoint_slice in site.view.read_all("EndpointSlice", namespace):
         if endpoint_slice.labels.get("kubernetes.io/service-name") != name:

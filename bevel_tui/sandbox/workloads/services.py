@@ -49,7 +49,8 @@ def target_port(port: Object, pod: Object) -> int | None:
 class Endpoints(Controller):
     """The endpoint controllers. They write one EndpointSlice and the older Endpoints per Service with a selector."""
 
-    kind, component = "Service", "endpoint-controller"
+    kind = "Service"
+    component = "endpoint-controller"
 
     def __init__(self, world: World, site: Site) -> None:
         super().__init__(world, site)
@@ -148,7 +149,8 @@ class LoadBalancers(Controller):
     If the nodes have the label of EKS, the Service only shows a host name.
     """
 
-    kind, component = "Service", "service-controller"
+    kind = "Service"
+    component = "service-controller"
 
     def __init__(self, world: World, site: Site) -> None:
         super().__init__(world, site)
@@ -169,7 +171,8 @@ class LoadBalancers(Controller):
         if wait > 0:
             self._add_later(key, wait / self.clock.speed + 0.005)
             return
-        if trouble := self.world.active_faults.at("balance", self.site.name, service):
+        trouble = self.world.active_faults.at("balance", self.site.name, service)
+        if trouble:
             self._record_event(service, "Warning", trouble.reason, trouble.words(service))
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
             return

@@ -32,7 +32,8 @@ def log_sink(client: KubeClient) -> LogSink:
     async def send(namespace: str, pod: str, container: str, lines: Sequence[str], *, restart: bool, end: bool) -> None:
         path = f"/bevel-tui/logs/{quote(namespace)}/{quote(pod)}/{quote(container)}"
         query = {"end": "true"} if end else None
-        method, body = "PUT" if restart else "POST", "\n".join(lines).encode()
+        method = "PUT" if restart else "POST"
+        body = "\n".join(lines).encode()
         with contextlib.suppress(ApiError):
             # a node keeps its logs while the API server is away
             await insist(
@@ -135,7 +136,8 @@ class KubeletApi:
             self.logs.forget(pod["metadata"]["namespace"], pod["metadata"]["name"])
 
     async def _answer_log(self, request: web.Request) -> web.StreamResponse:
-        query, place = request.query, request.match_info
+        query = request.query
+        place = request.match_info
         key = (place["namespace"], place["pod"], place["container"])
         previous = query.get("previous") in {"true", "1"}
         log = self.logs.get(*key, previous=previous)

@@ -33,7 +33,8 @@ class Volumes(Controller):
     """Provisions volumes and binds claims to them. With `binder` False it only provisions, because a real control
     plane binds."""
 
-    kind, component = "PersistentVolumeClaim", "persistentvolume-controller"
+    kind = "PersistentVolumeClaim"
+    component = "persistentvolume-controller"
 
     def __init__(self, world: World, site: Site, *, binder: bool) -> None:
         super().__init__(world, site)
@@ -97,7 +98,8 @@ class Volumes(Controller):
         if storage_class is None:
             message = f'storageclass.storage.k8s.io "{name}" not found'
             return await self._keep_waiting(claim, "Warning", "ProvisioningFailed", message)
-        provisioner, key = storage_class["provisioner"], object_key(claim)
+        provisioner = storage_class["provisioner"]
+        key = object_key(claim)
         if provisioner == NO_PROVISIONER:
             return await self._keep_waiting(claim, "Normal", "FailedBinding", _NO_VOLUMES)
         late = storage_class.get("volumeBindingMode") == "WaitForFirstConsumer"
@@ -106,7 +108,8 @@ class Volumes(Controller):
             return await self._keep_waiting(claim, "Normal", "WaitForFirstConsumer", message)
         if JsonView(claim).text("spec", "dataSource", "kind") == "VolumeSnapshot" or not self._has_driver(provisioner):
             return await self._leave_to_driver(claim, provisioner)
-        if trouble := self.world.active_faults.at("provision", self.site.name, claim):
+        trouble = self.world.active_faults.at("provision", self.site.name, claim)
+        if trouble:
             self.writer.event(claim, "Warning", trouble.reason, trouble.words(claim), provisioner)
             await self._set_pending(claim)
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
@@ -166,7 +169,8 @@ class Volumes(Controller):
     async def _bind_existing(self, claim: MutableObject) -> bool:
         """Bind a claim to an existing volume: the one that it names, or one that is reserved for it. Returns True if
         no volume must be provisioned [kubernetes: pkg/controller/volume/persistentvolume, syncUnboundClaim]."""
-        meta, volume_name = claim["metadata"], claim["spec"].get("volumeName")
+        meta = claim["metadata"]
+        volume_name = claim["spec"].get("volumeName")
         if not self.binder:
             return bool(volume_name)
         volume = self.view.get("PersistentVolume", None, volume_name) if volume_name else None
@@ -202,7 +206,8 @@ class Volumes(Controller):
             await self.writer.status(claim, {"phase": "Pending"})
 
     async def _provision_volume(self, claim: MutableObject, storage_class: MutableObject) -> None:
-        name, provisioner = f"pvc-{claim['metadata']['uid']}", storage_class["provisioner"]
+        name = f"pvc-{claim['metadata']['uid']}"
+        provisioner = storage_class["provisioner"]
         spec = {
             "capacity": {"storage": JsonView(claim).mapping("spec", "resources", "requests").get("storage", "1Gi")},
             "accessModes": claim["spec"].get("accessModes") or ["ReadWriteOnce"],
@@ -217,7 +222,8 @@ class Volumes(Controller):
         created_volume = await self.writer.create(build_object("PersistentVolume", None, name, metadata, spec=spec))
         if not self.binder:
             return
-        if volume := created_volume or self.view.get("PersistentVolume", None, name):
+        volume = created_volume or self.view.get("PersistentVolume", None, name)
+        if volume:
             await self._record_binding(claim, volume, spec["storageClassName"], {STORAGE_PROVISIONER: provisioner})
         message = f"Successfully provisioned volume {name}"
         self.writer.event(claim, "Normal", "ProvisioningSucceeded", message, provisioner)
@@ -230,7 +236,8 @@ class Volumes(Controller):
         if storage_class:
             spec["storageClassName"] = storage_class
         await self.writer.update(claim, metadata={"annotations": annotations}, spec=spec)
-        modes, capacity = volume["spec"]["accessModes"], volume["spec"]["capacity"]
+        modes = volume["spec"]["accessModes"]
+        capacity = volume["spec"]["capacity"]
         await self.writer.update_status(claim, phase="Bound", accessModes=modes, capacity=capacity)
 
 

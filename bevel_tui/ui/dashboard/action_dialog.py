@@ -128,7 +128,8 @@ def _confirm_action(screen: Screen[None], source: SnapshotSource, action: Action
             source.retry(action.network)
 
     text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
-    if command := shorten_command(action.command):
+    command = shorten_command(action.command)
+    if command:
         text += "\n\nThe equivalent command:\n  " + clean(command)
     offer_answers(screen.app, clean(action.title), text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
 

@@ -50,7 +50,8 @@ class AdoptionScreen(BaseScreen):
 
     def __init__(self, tools: CliCallbacks, known: Collection[tuple[str, str]] = ()) -> None:
         super().__init__()
-        self._tools, self._known = tools, known
+        self._tools = tools
+        self._known = known
         self._found: Sequence[RunningNetwork] = ()
 
     def body(self) -> ComposeResult:
@@ -128,7 +129,8 @@ class AdoptedScreen(BaseScreen):
 
     def __init__(self, tools: CliCallbacks, adopted: Adopted) -> None:
         super().__init__()
-        self._tools, self._adopted = tools, adopted
+        self._tools = tools
+        self._adopted = adopted
         self._saved: Path | None = None
 
     def body(self) -> ComposeResult:

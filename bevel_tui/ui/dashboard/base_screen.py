@@ -113,7 +113,8 @@ class SourceScreen(BaseScreen):
 
     def action_inspect(self, tab: Tab) -> None:
         """Show the selected object: its YAML, its state and events, or its logs."""
-        subject, navigator = self.selected_subject(), self.source.navigator
+        subject = self.selected_subject()
+        navigator = self.source.navigator
         if subject is None:
             self.notify("Select an object first.")
         elif navigator is not None and not navigator.open_object(self.app, self.source, subject, tab):
@@ -136,7 +137,8 @@ class SourceScreen(BaseScreen):
 
     def action_copy(self) -> None:
         """Copy the command of the selected finding, its DNS records, or all of it."""
-        if (finding := self.selected_finding()) is not None:
+        finding = self.selected_finding()
+        if finding is not None:
             texts = [("Command", finding.command)] if finding.command else []
             texts.append(("Finding", format_problem(from_finding(finding), evidence=True)))
             if finding.code in _RECORD_CODES:

@@ -60,7 +60,8 @@ def find_row(overview: Overview, key: str | None) -> ClusterRow | OrganizationRo
 
 def _format_share(*pairs: tuple[int, int]) -> str:
     """The sum of pairs (ready, all)."""
-    ready, total = sum(pair[0] for pair in pairs), sum(pair[1] for pair in pairs)
+    ready = sum(pair[0] for pair in pairs)
+    total = sum(pair[1] for pair in pairs)
     return f"{ready}/{total}" if total else "-"
 
 
@@ -68,7 +69,8 @@ def _place_rows(overview: Overview) -> Iterator[Row]:
     for cluster in overview.clusters:
         pods = _format_share(*(row.pods for row in cluster.organizations))
         releases = _format_share(*(row.releases for row in cluster.organizations))
-        name, figures = plain_cell(cluster.cluster, "bold"), (pods, releases, _reachability_text(cluster))
+        name = plain_cell(cluster.cluster, "bold")
+        figures = (pods, releases, _reachability_text(cluster))
         yield cluster.cluster, (name, state_cell(cluster.state), *map(plain_cell, figures))
         for row in cluster.organizations:
             name = plain_cell(f"  {row.place.organization or 'gateway'}")

@@ -51,9 +51,11 @@ class ConnectionScreen(TextScreen):
     ) -> None:
         """`gateways` are the addresses of each cluster's gateway. Calls to simulated clusters need them."""
         super().__init__(Lines(id="endpoints", title="Endpoints"), network.name, simulated=simulated)
-        self._tools, self._network = tools, network
+        self._tools = tools
+        self._network = network
         self._endpoints = api.endpoints(network)
-        self._gateways, self._kubeconfig = gateways or {}, kubeconfig
+        self._gateways = gateways or {}
+        self._kubeconfig = kubeconfig
         self._loopbacks: dict[str, str] = {}
 
     def on_mount(self) -> None:

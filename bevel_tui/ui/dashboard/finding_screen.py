@@ -99,7 +99,8 @@ def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
     groups = group_by_cause(list(list_consequences(diagnosis, finding)))
     consequences = [f"{name_cause(group[0])}: {name_places(group)}" for group in groups]
     lines += _draw_list("Caused by", causes, canvas) + _draw_list("Consequences", consequences, canvas)
-    if (entry := BY_CODE.get(finding.code)) is not None:
+    entry = BY_CODE.get(finding.code)
+    if entry is not None:
         lines += [(), ((f"About {finding.code}", "bold"),), *wrap(canvas, "  ", (entry.text, "dim"))]
     return lines
 

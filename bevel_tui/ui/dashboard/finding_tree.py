@@ -20,7 +20,8 @@ from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.state_labels import draw_sign
 
 #: the most cells of the columns for the cause and the place
-_CAUSE_WIDTH, _PLACE_WIDTH = 60, 56
+_CAUSE_WIDTH = 60
+_PLACE_WIDTH = 56
 
 
 class Findings(Outline[Finding]):

@@ -42,7 +42,8 @@ class FindingsTab(Vertical):
 
     def draw(self) -> None:
         """Show the newest diagnosis, or the error that keeps the dashboard from starting."""
-        source, note = self._source, self.query_one("#all-well", Static)
+        source = self._source
+        note = self.query_one("#all-well", Static)
         self.set_class(bool(source.diagnosis.findings), "-found")
         self.query_one(Findings).show(source.diagnosis)
         if source.snapshot is not None:
@@ -54,7 +55,8 @@ class FindingsTab(Vertical):
     @on(Findings.NodeHighlighted)
     @on(Lines.Resized)
     def _show_selected(self) -> None:
-        group, box = self.query_one(Findings).selected_group, self.query_one("#preview", Lines)
+        group = self.query_one(Findings).selected_group
+        box = self.query_one("#preview", Lines)
         if group and box.size.width:  # the first layout sends `Resized`
             box.show(draw_cause(self, self._source, group, Canvas(min(box.room, 120))), group[0].id)
 
@@ -85,7 +87,8 @@ def _find_offer(source: SnapshotSource, group: Sequence[Finding]) -> tuple[str, 
         return "test_paths", "Test the connections from a pod in each cluster"
     if source.manage is not None and (verb := find_managed_verb(finding)):
         return "act", verb.capitalize()
-    if len(fixes := list_common_fixes(source, group)) > 1:
+    fixes = list_common_fixes(source, group)
+    if len(fixes) > 1:
         return "act", name_action(*fixes)
     first = next(iter(source.actions(finding)), None)
     return ("act", name_action(first)) if first is not None and is_fix(first, finding) else ("", "")

@@ -37,11 +37,13 @@ from bevel_tui.views.state_labels import Line, clean, strip_styles
 from bevel_tui.views.text_width import Canvas, wrap
 
 #: blocks with which the screen begins, and the most that it lists
-_FIRST, _LISTED = 100, 500
+_FIRST = 100
+_LISTED = 500
 #: minutes in the plots
 _MINUTES = 30
 #: seconds between two drawings, and before a lost ledger is read again
-_REDRAW_EVERY, _RETRY_AFTER = 0.5, 10.0
+_REDRAW_EVERY = 0.5
+_RETRY_AFTER = 10.0
 
 
 class LedgerScreen(BaseScreen):
@@ -81,14 +83,17 @@ class LedgerScreen(BaseScreen):
         `pods`: whether it may start pods, which some ledgers need, and send transactions.
         `preset_option` names the network in shown commands. `is_sending`: it begins with the question for a transaction."""
         super().__init__()
-        self._network, self._simulated, self._find_simulated = network, simulated, find_simulated
+        self._network = network
+        self._simulated = simulated
+        self._find_simulated = find_simulated
         self._query = LedgerQuery(blocks=_FIRST, channel=channel)
         self._organization = organization
         self._view = LedgerView(organization)
         self._entries: dict[str, LedgerBlock | LedgerTransaction] = {}
         self._has_news = self._folds = True
         self._problem = ""
-        self._kubeconfig, self._pods = kubeconfig, pods
+        self._kubeconfig = kubeconfig
+        self._pods = pods
         self._is_sending = is_sending
         options = f" {preset_option}" if preset_option else ""
         if kubeconfig and "--kubeconfig" not in options:
@@ -216,7 +221,8 @@ class LedgerScreen(BaseScreen):
             self.app.push_screen(EntryScreen(entry, self._network.name, simulated=self._simulated))
 
     def action_fold(self) -> None:
-        self._folds, self._has_news = not self._folds, True
+        self._folds = not self._folds
+        self._has_news = True
         self._draw()
 
     def action_find(self) -> None:
@@ -239,7 +245,8 @@ class LedgerScreen(BaseScreen):
             self.notify(text, severity="warning")
             return
         with notify_errors(self.app):
-            channel, kubeconfig = self._query.channel, self._kubeconfig
+            channel = self._query.channel
+            kubeconfig = self._kubeconfig
             entry = entry or await open_ledger_entry(self._network, name, channel=channel, kubeconfig=kubeconfig)
             if entry is None:
                 self.notify(clean(f"The ledger has no block or transaction {name}."), severity="warning")

@@ -39,14 +39,16 @@ _WARNING = re.compile(r"""\b(WARN|WARNING)\b|level"?[=:] ?"?warn|\b[Ww]arning: "
 
 def _find_level(line: str) -> tuple[str, re.Match[str]] | None:
     for pattern, colour in ((_ERROR, "red"), (_WARNING, "yellow")):
-        if level := pattern.search(line):
+        level = pattern.search(line)
+        if level:
             return colour, level
     return None
 
 
 def mark_level(text: Text) -> None:
     """Colour a line with an error or a warning. Its level is also bold and underlined, for terminals without colour."""
-    if (level := _find_level(text.plain)) is not None:
+    level = _find_level(text.plain)
+    if level is not None:
         text.stylize(level[0])
         text.stylize("bold underline", *level[1].span())
 
@@ -78,7 +80,8 @@ class LogEntry:
 
     def format_short(self) -> str:
         """The time of day, the level of an error or a warning, and the message."""
-        message, level = self.message, _find_level(self.text)
+        message = self.message
+        level = _find_level(self.text)
         is_level_lost = level is not None and _find_level(message) is None
         label = f"{_LEVEL_WORDS[level[0]]} " if level is not None and is_level_lost else ""
         return f"{self.clock}{label}{message}"

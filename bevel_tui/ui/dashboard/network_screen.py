@@ -29,7 +29,8 @@ class NetworkScreen(SourceScreen):
 
     def __init__(self, source: SnapshotSource, tools: CliCallbacks | None) -> None:
         super().__init__(source)
-        self._tools, self._setup = tools, tools.setup if tools is not None else None
+        self._tools = tools
+        self._setup = tools.setup if tools is not None else None
         source.manage = self._manage_place if self._setup is not None else None
 
     def name_selected_network(self) -> str:
@@ -55,14 +56,16 @@ class NetworkScreen(SourceScreen):
     @work(group="prompt", exclusive=True)
     async def action_prompt(self) -> None:
         """Show the findings as a prompt, so that the user can read it before copying it. Nothing is sent."""
-        snapshot, diagnosis = self.source.snapshot, self.source.diagnosis
+        snapshot = self.source.snapshot
+        diagnosis = self.source.diagnosis
         if snapshot is not None:
             with notify_errors(self.app, "The secrets to mask cannot be read"):
                 secret_values = await read_secret_values(snapshot, self.source.kubeconfig)
                 self.app.push_screen(CopyDialog(("Prompt", write_prompt(snapshot, diagnosis, secret_values))))
 
     def action_menu(self) -> None:
-        name, snapshot = self.name_selected_network(), self.source.snapshot
+        name = self.name_selected_network()
+        snapshot = self.source.snapshot
         if snapshot is not None and (actions := self._make_actions(name)) is not None:
             actions.offer_menu(self.source.states[name], can_close=is_closable(snapshot.checks))
 
@@ -109,8 +112,10 @@ class NetworkScreen(SourceScreen):
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
         source = self.source
-        if (network := self._selected_network()) is not None:
-            simulated, pods = source.overview.simulated, not source.readonly
+        network = self._selected_network()
+        if network is not None:
+            simulated = source.overview.simulated
+            pods = not source.readonly
             self.app.push_screen(LedgerScreen(network, kubeconfig=source.kubeconfig, simulated=simulated, pods=pods))
 
     def action_connect(self) -> None:

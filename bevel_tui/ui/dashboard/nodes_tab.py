@@ -29,7 +29,8 @@ _NAME = "  Node"
 #: columns that are left out if there is no room, in this order
 _DISPENSABLE = ("Version", "Machine", "Peers", "Cluster", "Restarts", "CPU", "Memory", "Age", "Organization")
 #: cells of a terminal from which the log has room, and the share that it takes
-_LOG_FROM, _LOG_SHARE = 120, 0.42
+_LOG_FROM = 120
+_LOG_SHARE = 0.42
 #: lines of the log that are kept; more than any terminal shows
 _LOG_LINES = 100
 #: seconds for which the cursor must rest on a node before its log is requested
@@ -63,12 +64,14 @@ class NodesTab(Horizontal):
         return self.rows.get(self.query_one(Table).selected_key)
 
     def draw(self) -> None:
-        source, table = self._source, self.query_one(Table)
+        source = self._source
+        table = self.query_one(Table)
         if source.snapshot is None:
             return
         rows = list_node_rows(source.snapshot, source.overview, source.diagnosis)
         self.rows = {row.key: row for row in rows if source.states[row.organization.place.network].has_nodes}
-        width, log = self.app.size.width - 2, self.query_one("#node-log")
+        width = self.app.size.width - 2
+        log = self.query_one("#node-log")
         log.display = self.app.size.width >= _LOG_FROM and any(row.pod for row in self.rows.values())
         log.styles.width = log_width = int(width * _LOG_SHARE) if log.display else 0
         cells = {row.key: self._make_cells(row) for row in self.rows.values()}
@@ -78,7 +81,8 @@ class NodesTab(Horizontal):
         self._show_selected()
 
     def _make_cells(self, row: NodeRow) -> dict[str, Text]:
-        place, (state, words, _) = row.organization.place, row.condition
+        place = row.organization.place
+        (state, words, _) = row.condition
         cpu, memory = self._format_usage(row)
         name = plain_cell(f"{glyph(state)} {row.name}", "" if state == "ok" else "bold")
         name.stylize(style(state), 0, 1)
@@ -114,7 +118,8 @@ class NodesTab(Horizontal):
 
     @on(Table.RowHighlighted)
     def _show_selected(self) -> None:
-        box, row = self.query_one("#node", Lines), self.selected
+        box = self.query_one("#node", Lines)
+        row = self.selected
         canvas = Canvas(box.room)
         if row is None:
             box.show([])
@@ -133,7 +138,8 @@ class NodesTab(Horizontal):
         followed = (row.key, row.pod, row.restarts, row.condition.words) if row is not None else ()
         if followed == self._followed:
             return
-        self._followed, self._has_new_lines = followed, True
+        self._followed = followed
+        self._has_new_lines = True
         self._log.clear()
         self.workers.cancel_group(self, "log")
         if row is not None:
@@ -160,8 +166,10 @@ class NodesTab(Horizontal):
         if not self._has_new_lines:
             return
         self._has_new_lines = False
-        box, row = self.query_one("#node-log", Lines), self.selected
-        canvas, room = Canvas(box.room), max(1, box.content_region.height - 1)
+        box = self.query_one("#node-log", Lines)
+        row = self.selected
+        canvas = Canvas(box.room)
+        room = max(1, box.content_region.height - 1)
         title = canvas.fit((f"Log of {row.name}" if row is not None else "", "bold"))
         lines = [line for entry in list(self._log)[-room:] for line in draw_message(entry, canvas)]
         box.show([title, *lines[-room:]])

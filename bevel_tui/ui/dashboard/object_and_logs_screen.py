@@ -100,7 +100,8 @@ class ObjectScreen(SourceScreen):
 
     @on(Lines.Resized)
     def _show_texts(self) -> None:
-        yaml_box, state_box = self.query_one("#yaml", Lines), self.query_one("#events", Lines)
+        yaml_box = self.query_one("#yaml", Lines)
+        state_box = self.query_one("#events", Lines)
         yaml_box.show(yaml_lines(self._yaml, Canvas(yaml_box.room)))
         canvas = Canvas(state_box.room)
         state_box.show([line for spans in self._state for line in wrap(canvas, *spans, hang=10)])
@@ -128,7 +129,9 @@ class ObjectScreen(SourceScreen):
 
     def _show_recorded_log(self, event: FindingRaised) -> None:
         """Show what a deployment has recorded of a Job whose pod was deleted."""
-        log, source, time = self.query_one(LogBox), (self.subject.name, "recorded"), time_of_day(event.time, None)
+        log = self.query_one(LogBox)
+        source = (self.subject.name, "recorded")
+        time = time_of_day(event.time, None)
         log.restart()
         log.receive(source, f"(The pod was deleted. These lines were recorded during a deployment at {time}.)")
         for line in event.finding.evidence[1:]:
@@ -145,7 +148,8 @@ class ObjectScreen(SourceScreen):
             self.run_worker(self._follow_log(log, source), name=f"log {'/'.join(source)}", group="logs")
 
     async def _follow_log(self, log: LogBox, source: tuple[str, str]) -> None:
-        watch, place = self.source.watch, (self.subject.cluster, self.subject.namespace or "", *source)
+        watch = self.source.watch
+        place = (self.subject.cluster, self.subject.namespace or "", *source)
         if watch is None:
             return
         try:

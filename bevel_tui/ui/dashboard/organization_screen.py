@@ -91,7 +91,8 @@ class PlaceScreen(SourceScreen):
 
     def selected_subject(self) -> ScreenSubject | None:
         """The selected object. For a release, its first workload; for a finding, its object."""
-        findings, node = self.query_one(Findings), self.query_one("#releases", Tree).cursor_node
+        findings = self.query_one(Findings)
+        node = self.query_one("#releases", Tree).cursor_node
         if findings.has_focus and findings.selected is not None:
             return subject_of(findings.selected)
         if node is None or node.data is None:
@@ -103,7 +104,8 @@ class PlaceScreen(SourceScreen):
 
     def action_act(self) -> None:
         """Choose an action for the selected finding, object or release."""
-        findings, node = self.query_one(Findings), self.query_one("#releases", Tree).cursor_node
+        findings = self.query_one(Findings)
+        node = self.query_one("#releases", Tree).cursor_node
         about = findings.selected if findings.has_focus else node.data if node is not None else None
         if about is not None:
             offer_actions(self, self.source, about)

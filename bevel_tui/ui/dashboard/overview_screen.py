@@ -104,7 +104,8 @@ class DashboardScreen(NetworkScreen):
         self, source: SnapshotSource, *, retry: Retry | None = None, tools: CliCallbacks | None = None
     ) -> None:
         super().__init__(source, tools)
-        source.navigator, source.retry = jump_targets, retry
+        source.navigator = jump_targets
+        source.retry = retry
         #: what the keys in the footer depend on
         self._offers: object = None
 
@@ -156,7 +157,8 @@ class DashboardScreen(NetworkScreen):
             self.call_after_refresh(self.draw, self.source.snapshot)
 
     def _show_states(self, snapshot: Snapshot, nodes: list[NodeRow]) -> None:
-        canvas, box = Canvas(self.app.size.width - 2), self.query_one("#ledgers", Lines)
+        canvas = Canvas(self.app.size.width - 2)
+        box = self.query_one("#ledgers", Lines)
         lines = draw_states(self.source.states, nodes, canvas, menu_key=self.name_key("menu"))
         lines += draw_notes(snapshot, self.source.diagnosis, canvas) if self.source.has_nodes else []
         box.styles.height = min(len(lines), self.app.size.height // 3)
@@ -189,7 +191,9 @@ class DashboardScreen(NetworkScreen):
 
     def _find_selected_row(self) -> ClusterRow | OrganizationRow | None:
         """The place of the row that has the focus, else the part that is selected in the drawing."""
-        nodes, places, part = self.query_one(NodesTab), self.query_one(ClustersTab), self.query_one(NetworkMap).selected
+        nodes = self.query_one(NodesTab)
+        places = self.query_one(ClustersTab)
+        part = self.query_one(NetworkMap).selected
         if nodes.has_focus_within and nodes.selected is not None:
             return nodes.selected.organization
         if places.has_focus_within or part is None:
@@ -212,7 +216,8 @@ class DashboardScreen(NetworkScreen):
 
     def _select_host(self, row: HostRow) -> _Selection:
         """The logs of a host name are those of its node. Its action is that of its cause, or else a new check."""
-        diagnosis, nodes = self.source.diagnosis, self.query_one(NodesTab).rows.values()
+        diagnosis = self.source.diagnosis
+        nodes = self.query_one(NodesTab).rows.values()
         workloads = (node.workload for node in nodes for each in node.endpoints if each.host == row.host != "")
         causes = (diagnosis.chain(finding)[-1] for finding in diagnosis.findings if finding.name == row.host)
         texts = (row.host, row.problem.command if row.problem is not None else None)
@@ -245,7 +250,8 @@ class DashboardScreen(NetworkScreen):
     # ------------------------------------------------------------ going deeper
 
     def on_network_map_selected(self) -> None:
-        if (row := self._find_selected_row()) is not None:
+        row = self._find_selected_row()
+        if row is not None:
             self.query_one(Hint).show(describe_place(row))
 
     def on_network_map_opened(self) -> None:
@@ -310,7 +316,8 @@ class DashboardScreen(NetworkScreen):
 
     def action_copy(self) -> None:
         """Copy the names and addresses of the selected row, or the command of its finding."""
-        if texts := self._read_selection().texts:
+        texts = self._read_selection().texts
+        if texts:
             self.app.push_screen(CopyDialog(*((text, text) for text in texts)))
         else:
             super().action_copy()

@@ -201,7 +201,8 @@ class SnapshotSource:
             self.timeline.extend(list_changes(self.snapshot, snapshot, self.diagnosis, diagnosis))
         if snapshot.checks and (self.snapshot is None or snapshot.checks != self.snapshot.checks):
             self._checked_at = self._clock()
-        self.snapshot, self.diagnosis = snapshot, diagnosis
+        self.snapshot = snapshot
+        self.diagnosis = diagnosis
         self.states = judge_networks(snapshot, diagnosis, is_asking=self._is_probing, seen=self._seen)
         self.overview = overview(snapshot, diagnosis, unfinished=list_unfinished(self.states))
         self._seen.update(name for name, state in self.states.items() if state.name != "absent")

@@ -30,7 +30,10 @@ class TransactionPanel(Lines):
         """`options` are those with which a command finds the network, with a leading space."""
         super().__init__(id="ledger-sent", title="Your transaction", can_focus=False)
         self.border_subtitle = "y copies the command, Esc closes"
-        self._network, self._kubeconfig, self._channel, self._options = network, kubeconfig, channel, options
+        self._network = network
+        self._kubeconfig = kubeconfig
+        self._channel = channel
+        self._options = options
         #: the headless command of the last call; empty before the first one
         self.command = ""
         self._typed = ""
@@ -43,7 +46,8 @@ class TransactionPanel(Lines):
         except BevelError as error:
             show_error(self.app, error)
             return
-        placeholder, text = "empty: a test transaction that changes no data", _describe_contracts(known)
+        placeholder = "empty: a test transaction that changes no data"
+        text = _describe_contracts(known)
         question = DialogQuestion("Contract, function and arguments", self._typed, placeholder)
         dialog = QuestionDialog("Send a transaction", text, [question], verb="sends", find_fault=_find_fault)
         answers = await self.app.push_screen_wait(dialog)
@@ -53,7 +57,9 @@ class TransactionPanel(Lines):
         words = shlex.split(self._typed) or ["", ""]
         call = ContractCall(contract=words[0], function=words[1], arguments=tuple(words[2:]), channel=self._channel)
         is_query = _is_query(call, known)
-        self.command, self._outcome, self.display = self._write_command(words, is_query=is_query), None, True
+        self.command = self._write_command(words, is_query=is_query)
+        self._outcome = None
+        self.display = True
         self.screen.refresh_bindings()
         send = contracts.query_contract if is_query else contracts.invoke_contract
         try:
@@ -66,7 +72,8 @@ class TransactionPanel(Lines):
         if not words[0]:
             return f"bevel-tui check --transaction{self._options}"
         options = self._options + (f" --channel {quoted(self._channel)}" if self._channel else "")
-        command, call = f"bevel-tui contract {'query' if is_query else 'invoke'}", " ".join(map(quoted, words))
+        command = f"bevel-tui contract {'query' if is_query else 'invoke'}"
+        call = " ".join(map(quoted, words))
         has_dash = any(word.startswith("-") for word in words)
         return f"{command}{options} -- {call}" if has_dash else f"{command} {call}{options}"
 

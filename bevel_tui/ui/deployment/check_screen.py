@@ -38,7 +38,8 @@ class CheckScreen(ModalScreen[None]):
         lines = [line for check in self.checks for line in draw_check(check, Canvas(width - 8))]
         with VerticalScroll(classes="dialog", id="check") as box:
             box.styles.width = width
-            box.border_title, box.border_subtitle = Content(clean(self._title)), "Esc closes"
+            box.border_title = Content(clean(self._title))
+            box.border_subtitle = "Esc closes"
             yield Static(join_lines(lines))
 
     def on_click(self, event: events.Click) -> None:

@@ -24,7 +24,8 @@ from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas, measure
 
 #: from this width on, the words stand beside a table of `_TABLE_WIDTH` cells
-_SIDE_BY_SIDE, _TABLE_WIDTH = 126, 84
+_SIDE_BY_SIDE = 126
+_TABLE_WIDTH = 84
 #: lines from which the words below the table list each link on the way to a name
 _TALL = 22
 
@@ -145,8 +146,11 @@ class ReachabilityPanel(Lines):
 
     @on(events.Resize)
     def _draw(self) -> None:
-        canvas, selected = Canvas(self.room, self.content_region.height), self.selected
-        self._row_at, self._beside, self._shown_key = {}, [], selected.key if selected else None
+        canvas = Canvas(self.room, self.content_region.height)
+        selected = self.selected
+        self._row_at = {}
+        self._beside = []
+        self._shown_key = selected.key if selected else None
         usable_keys = (self.check_action("open", ()), self.check_action("switch", ()), self._shown_key)
         if usable_keys != self._usable_keys:
             self._usable_keys = usable_keys
@@ -205,9 +209,11 @@ class ReachabilityPanel(Lines):
             name: host_table.draw_origin(name, rows, canvas, is_brief=is_brief)
             for name, rows in self.rows_by_origin.items()
         }
-        names, current = list(tabs), self.origin
+        names = list(tabs)
+        current = self.origin
         spans: list[Span] = [(" Checked from ", "dim")]
-        first, last = 0, names.index(current)
+        first = 0
+        last = names.index(current)
         while first < last and sum(cell_len(tabs[name][0]) + 2 for name in names[first : last + 1]) > canvas.width - 17:
             first += 1
         spans += [("…", "dim")] if first else []
@@ -224,7 +230,8 @@ class ReachabilityPanel(Lines):
 
     def render_line(self, y: int) -> Strip:
         """Draw one line. The selected row has the colours of the cursor."""
-        row, strip = self._row_at.get(y), super().render_line(y)
+        row = self._row_at.get(y)
+        strip = super().render_line(y)
         if row is not None and row.key == self._shown_key:
             strip = self.strip(self._shown[y], self.choose_cursor_style(has_failed=row.state == "failed"))
         if not 0 <= y - 2 < len(self._beside):
@@ -237,13 +244,15 @@ class ReachabilityPanel(Lines):
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Hide keys that do nothing. A filter leaves only matches, so the keys for the next match stay with the screen."""
         if action == "open":
-            return (row := self.selected) is not None and bool(row.checks)
+            row = self.selected
+            return row is not None and bool(row.checks)
         if action == "switch":
             return len(self.rows_by_origin) > 1
         return action != "match" and super().check_action(action, parameters)
 
     def action_move(self, by: int) -> None:
-        rows, selected = self.rows, self.selected
+        rows = self.rows
+        selected = self.selected
         if selected is not None:
             self._origin = self.origin
             self._key = rows[max(0, min(rows.index(selected) + by, len(rows) - 1))].key
@@ -256,7 +265,9 @@ class ReachabilityPanel(Lines):
             self._show_origin(names[(names.index(self.origin) + by) % len(names)])
 
     def _show_origin(self, origin: str) -> None:
-        self._origin, self._key, self._top = origin, None, 0
+        self._origin = origin
+        self._key = None
+        self._top = 0
         self._draw()
 
     def action_open(self) -> None:
@@ -281,7 +292,8 @@ class ReachabilityPanel(Lines):
         elif (row := self._row_at.get(offset.y)) is not None and offset.x <= self._table_width:
             if row.key == self._shown_key:
                 self.action_open()
-            self._origin, self._key = self.origin, row.key
+            self._origin = self.origin
+            self._key = row.key
             self._draw()
 
     def on_mouse_scroll_down(self) -> None:

@@ -103,7 +103,8 @@ class ReachScreen(BaseScreen):
         self._drawn = state
         planned = self.session.list_planned_hosts() if view.finished is None else ()
         self.query_one(ReachabilityPanel).show_checks(view.checks, is_running=view.finished is None, planned=planned)
-        answer, lines = self.query_one("#answer", Lines), self._draw_answer()
+        answer = self.query_one("#answer", Lines)
+        lines = self._draw_answer()
         answer.styles.height = len(lines)
         answer.show(lines)
         available = tuple(self.check_action(action, ()) for action in ("recheck", "copy", "watch", "every"))
@@ -113,8 +114,10 @@ class ReachScreen(BaseScreen):
 
     def _draw_answer(self) -> list[Line]:
         """The answer and the Ledger line. A large terminal also has room for the drawing of the network."""
-        view, canvas = self._checked.view, Canvas(max(20, self.app.size.width - 2))
-        rows_by_origin, line = self.query_one(ReachabilityPanel).rows_by_origin, ledger(view.checks)
+        view = self._checked.view
+        canvas = Canvas(max(20, self.app.size.width - 2))
+        rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
+        line = ledger(view.checks)
         state, sentence = state_answer(rows_by_origin, is_running=view.finished is None)
         badge = _BADGES.get(state, "")
         if state == "failed" and line is not None:
@@ -126,7 +129,8 @@ class ReachScreen(BaseScreen):
         return lines + _count_started_nodes(view, canvas) + self._draw_links(canvas, has_failed=has_failed)
 
     def _draw_links(self, canvas: Canvas, *, has_failed: bool) -> list[Line]:
-        view, height = self._checked.view, self.app.size.height
+        view = self._checked.view
+        height = self.app.size.height
         if self.has_class("-tall") and len(view.clusters) == 2:
             drawing = describe_reachability(self.session.view, view.checks)
             return [(), *draw(drawing, Canvas(canvas.width, max(5, height // 7))).lines]
@@ -138,7 +142,8 @@ class ReachScreen(BaseScreen):
     # ------------------------------------------------------------ actions
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        deployment, view = self.session.deployment, self.session.view
+        deployment = self.session.deployment
+        view = self.session.view
         if action == "recheck":
             return deployment is not None and self._checked.view.finished is not None
         if action == "watch":
@@ -188,7 +193,8 @@ class EndpointsScreen(TextScreen):
         self.session = session
 
     def draw(self, canvas: Canvas) -> list[Line]:
-        session, steps = self.session, self.session.next_steps()
+        session = self.session
+        steps = self.session.next_steps()
         files = [("preset", session.deployment.preset)] if session.deployment and session.deployment.preset else []
         files += [("report", str(session.report / "report.html"))] if session.report is not None else []
         return draw_connection_help(session.view, canvas, files=files, steps=steps, loopbacks=session.loopbacks)

@@ -188,7 +188,8 @@ class DeployScreen(BaseScreen):
         """Draw the run, if it has changed or a second has passed."""
         if not self.is_current or not self.is_mounted:
             return
-        view, current_time = self.session.view, get_host(self.app).clock()
+        view = self.session.view
+        current_time = get_host(self.app).clock()
         tree = self.query_one(RunTree)
         second = int(current_time) if view.finished is None else 0
         state = (view.revision, second, self._tab, self._shows_steps, tree.chosen and tree.chosen.key)
@@ -196,7 +197,8 @@ class DeployScreen(BaseScreen):
             return
         self._drawn = state
         tree.show_run(view, current_time)
-        self.header.network, self.header.simulated = self.session.network, bool(view.simulated)
+        self.header.network = self.session.network
+        self.header.simulated = bool(view.simulated)
         progress = self.query_one("#progress", Lines)
         purges = self.session.deployment is not None and self.session.deployment.options.purge_data
         canvas = Canvas(max(20, self.app.size.width - 2))
@@ -234,7 +236,8 @@ class DeployScreen(BaseScreen):
 
     def _draw_needs(self) -> int:
         """Show what the user must do, or the result. Returns the number of lines that the drawing must leave free."""
-        view, needs = self.session.view, self.query_one("#needs", Lines)
+        view = self.session.view
+        needs = self.query_one("#needs", Lines)
         width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
         canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
         problems = run_problems.draw_needs(view, canvas, get_host(self.app).clock())
@@ -255,7 +258,8 @@ class DeployScreen(BaseScreen):
 
     def _write_example_call(self) -> str:
         """A call of the first endpoint that this machine can reach; empty if there is none."""
-        view, loopbacks = self.session.view, self.session.loopbacks
+        view = self.session.view
+        loopbacks = self.session.loopbacks
         reachable = (e for e in view.endpoints if e.exposed and (e.url in loopbacks or not view.simulated))
         endpoint = min(reachable, key=lambda each: not each.is_main, default=None)
         if endpoint is None or not self.session.has_succeeded:
@@ -268,7 +272,8 @@ class DeployScreen(BaseScreen):
 
     def _draw_network(self, used_lines: int) -> None:
         """The drawing gets the lines that the answer and the problems leave, but always enough for a small table."""
-        view, height = self.session.view, self.app.size.height
+        view = self.session.view
+        height = self.app.size.height
         free = height - 3 - used_lines - (3 if self.has_class("-tall") else 0)
         most_lines = max(min(len(view.clusters) + 1, 5), min(free, height // 2))
         self.query_one(NetworkMap).show_drawing(describe_run(view), most_lines)
@@ -303,7 +308,8 @@ class DeployScreen(BaseScreen):
 
     def _draw_step(self) -> None:
         detail = self.query_one("#detail", TabbedLines)
-        row, step = self.query_one(RunTree).chosen, self._selected_step()
+        row = self.query_one(RunTree).chosen
+        step = self._selected_step()
         names = (row.cluster.name if row else None, step.namespace if step else None)
         self.header.crumbs = crumbs = tuple(name for name in names if name)
         tab = self._tab if self._tab in _TABS else "step"
@@ -321,7 +327,8 @@ class DeployScreen(BaseScreen):
             return run_panels.history(step, canvas, self._zone) or [(("No events yet.", "dim"),)]
         if tab == "logs":
             return run_panels.logs(step, canvas, self._zone) or [(("No logs yet.", "dim"),)]
-        now, has_needs = get_host(self.app).clock(), bool(self.query_one("#needs").region.area)
+        now = get_host(self.app).clock()
+        has_needs = bool(self.query_one("#needs").region.area)
         return run_panels.describe_step(self.session.view, step, now, canvas, self._zone, problems=not has_needs)
 
     def on_run_tree_chosen(self) -> None:
@@ -381,7 +388,8 @@ class DeployScreen(BaseScreen):
 
     def action_retry(self) -> None:
         """Retry the step that is selected in the tree if it has failed, else all failed steps."""
-        steps, selected = self.session.view.list_steps(*BAD), self._selected_step()
+        steps = self.session.view.list_steps(*BAD)
+        selected = self._selected_step()
         if self._shows_steps and selected is not None and selected.state in BAD:
             steps = [selected]
         for step in steps:
@@ -389,10 +397,14 @@ class DeployScreen(BaseScreen):
         self.notify(clean(f"Retrying {join_names(map(name_place, steps))}."))
 
     def action_extend(self) -> None:
-        step, step_id, subject = self._selected_step(), None, "the whole run"
+        step = self._selected_step()
+        step_id = None
+        subject = "the whole run"
         advice = "\n\nTo give one step more time, select a running step that has a time limit."
         if step is not None and step.state == "running" and step.budget is not None:
-            step_id, subject, advice = step.id, f"step {step.label}", ""
+            step_id = step.id
+            subject = f"step {step.label}"
+            advice = ""
 
         def extend(minutes: int) -> None:
             self.session.control.extend(step_id, 60.0 * minutes)
@@ -401,7 +413,9 @@ class DeployScreen(BaseScreen):
         ask_minutes(self.app, f"More time for {subject}.{advice}", extend, self.session.ended)
 
     def action_cancel(self) -> None:
-        control, view, stop_now = self.session.control, self.session.view, self.session.stop_now
+        control = self.session.control
+        view = self.session.view
+        stop_now = self.session.stop_now
         text = "Running steps finish first."
         roll_back = partial(control.stop, rollback=True)
         answers = [
@@ -411,7 +425,8 @@ class DeployScreen(BaseScreen):
         if view.command == "destroy":
             answers = [DialogButton("k", "Stop; the next run removes the rest", control.stop)]
         if view.interrupted:
-            answers, text = [], "The run is already stopping."
+            answers = []
+            text = "The run is already stopping."
         elif view.held:
             answers.insert(0, DialogButton("e", "End the run and mark it as failed", control.finish))
         now = DialogButton("n", "Stop within two seconds, without waiting for steps", stop_now, danger=True)
@@ -425,11 +440,14 @@ class DeployScreen(BaseScreen):
 
     def action_copy(self) -> None:
         texts = run_problems.list_record_texts(list_open_domains(self.session.view))
-        if update := write_sandbox_update(self.session.view):
+        update = write_sandbox_update(self.session.view)
+        if update:
             texts.insert(0, ("Command that creates the records in the sandbox", update))
-        if example := self._write_example_call():
+        example = self._write_example_call()
+        if example:
             texts.append(("Example call", example))
-        if problems := self._list_problems():
+        problems = self._list_problems()
+        if problems:
             texts.append(("Problems and remedies", "\n\n".join(format_problem(p, evidence=True) for p in problems)))
         if texts:
             self.app.push_screen(CopyDialog(*texts))
@@ -451,7 +469,8 @@ class DeployScreen(BaseScreen):
         """Return to the dashboard from which the run began, or else open one."""
         deployment = self.session.deployment
         self.session.is_past = True
-        if (dashboard := self._find_dashboard()) is not None:
+        dashboard = self._find_dashboard()
+        if dashboard is not None:
             close_screens_above(self.app, dashboard)
         elif deployment is not None and deployment.watch is not None:
             deployment.watch(self.app)

@@ -68,11 +68,13 @@ class RunTree(Lines):
 
     def show_run(self, view: RunView, now: float) -> None:
         """Show the current state of the run. The cursor stays on its row, even if the row has moved."""
-        self._view, self._now = view, now
+        self._view = view
+        self._now = now
         self._rebuild_rows()
         if self.following and (urgent_row := urgent(view)) is not None:
             self._go_to(urgent_row)
-        top, height = self.scroll_offset.y, self.scrollable_content_region.height
+        top = self.scroll_offset.y
+        height = self.scrollable_content_region.height
         canvas = Canvas(max(1, self.scrollable_content_region.width))
         drawn_lines = {n: draw(self._rows[n], now, canvas) for n in range(top, min(top + height, len(self._rows)))}
         if drawn_lines.keys() != self._seen.keys():
@@ -117,7 +119,8 @@ class RunTree(Lines):
                 return
 
     def _put_cursor(self, number: int) -> None:
-        old_cursor, self._cursor = self._cursor, max(0, min(number, len(self._rows) - 1))
+        old_cursor = self._cursor
+        self._cursor = max(0, min(number, len(self._rows) - 1))
         self._announce_choice()
         window = self.scrollable_content_region.height
         # leave some rows visible around it

@@ -80,7 +80,8 @@ class Deployment:
         self, control: RunControl, stack: AsyncExitStack, used: list[tuple[Network, RunOptions]]
     ) -> AsyncGenerator[AnyEvent, None]:
         """Yield the events of the run. `stack` keeps its clusters; `used` gets the network and the options of the run."""
-        network, options = self.network, self.options
+        network = self.network
+        options = self.options
         if self.start_clusters is not None:
             preparation = Preparation(partial(self.start_clusters, network), control.cancel)
             async for event in preparation.follow():
@@ -238,7 +239,9 @@ class Session:
         self.loopbacks = find_loopbacks(finished.endpoints, gateways, routes)
 
     async def _apply_events(self, events: AsyncIterator[AnyEvent]) -> None:
-        code, message, remedy = ExitCode.FAILED, "the run ended without a result", None
+        code = ExitCode.FAILED
+        message = "the run ended without a result"
+        remedy = None
         try:
             count = itertools.count(1)
             async for event in events:
@@ -248,9 +251,12 @@ class Session:
                 if next(count) % _BATCH == 0:
                     await asyncio.sleep(0)
         except BevelError as error:
-            code, message, remedy = error.exit_code, "\n".join((error.message, *error.details)), error.remedy
+            code = error.exit_code
+            message = "\n".join((error.message, *error.details))
+            remedy = error.remedy
         except asyncio.CancelledError:
-            code, message = ExitCode.INTERRUPTED, "interrupted"
+            code = ExitCode.INTERRUPTED
+            message = "interrupted"
             raise
         except Exception as error:
             message, remedy = report_bug(error)

@@ -33,7 +33,8 @@ _CURSOR = "$block-cursor-foreground on $block-cursor-background"
 
 def move_focus(widget: Widget, by: int) -> None:
     """Focus the widget above or below the focused one. Unlike Tab, this stops at the ends."""
-    chain, focused = widget.screen.focus_chain, widget.screen.focused
+    chain = widget.screen.focus_chain
+    focused = widget.screen.focused
     index = chain.index(focused) + by if focused in chain else -1
     if 0 <= index < len(chain):
         widget.screen.set_focus(chain[index])
@@ -88,7 +89,8 @@ class Choice(Widget, can_focus=True):
     def render(self) -> Content:
         """Draw all values, or only the chosen one."""
         chosen_style = f"bold {_CURSOR}" if self.has_focus else "bold"
-        line, self._spans = Content(""), []
+        line = Content("")
+        self._spans = []
         for choice in self.choices:
             title = f" {self.describe(choice).title}"
             self._spans.append((line.cell_length, line.cell_length + 1 + cell_len(title), choice))
@@ -178,7 +180,8 @@ class ListedChoice(Choice):
         for choice in self.choices:
             if choice in self._headings:
                 lines.append((None, Content.styled(f"  {self._headings[choice]}", "bold $primary")))
-            label, is_chosen = self.describe(choice), choice == self.value
+            label = self.describe(choice)
+            is_chosen = choice == self.value
             line = Content.assemble(
                 ("  ● ", "bold $primary") if is_chosen else ("  ○ ", "$text-muted"),
                 (f"{label.title:<{_LABEL_WIDTH - 1}} ", "bold" if is_chosen else ""),
@@ -239,11 +242,14 @@ class ChoiceList(ModalScreen[str | None]):
     ) -> None:
         super().__init__()
         self._describe = describe
-        self._choices, self._value, self._heading = tuple(choices), value, title
+        self._choices = tuple(choices)
+        self._value = value
+        self._heading = title
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(classes="dialog", can_focus=False) as box:
-            box.border_title, box.border_subtitle = Content(self._heading), link_keys(("escape", "Back"))
+            box.border_title = Content(self._heading)
+            box.border_subtitle = link_keys(("escape", "Back"))
             options = (Option(Content(self._describe(choice).title)) for choice in self._choices)
             yield DescribedOptions(*options, compact=True)
 

@@ -36,7 +36,8 @@ class DialogButton(NamedTuple):
     danger: bool = False
 
 
-NOT_NOW, CLOSE = DialogButton("n", "Not now"), DialogButton("c", "Close")
+NOT_NOW = DialogButton("n", "Not now")
+CLOSE = DialogButton("c", "Close")
 
 
 class _TextDialog(ModalScreen[Result | None]):
@@ -44,11 +45,15 @@ class _TextDialog(ModalScreen[Result | None]):
 
     def __init__(self, title: str, text: str | Content, keys: Sequence[tuple[str, str]], more_key: str) -> None:
         super().__init__()
-        self._heading, self._text, self._keys, self._more_key = title, text, keys, more_key
+        self._heading = title
+        self._text = text
+        self._keys = keys
+        self._more_key = more_key
 
     def compose(self) -> ComposeResult:
         with Vertical(classes="dialog") as box:
-            box.border_title, box.border_subtitle = self._heading, link_keys(*self._keys)
+            box.border_title = self._heading
+            box.border_subtitle = link_keys(*self._keys)
             with VerticalScroll(classes="told", can_focus=False):
                 yield Static(Content(self._text) if isinstance(self._text, str) else self._text)
             yield from self._compose_answers()
@@ -84,7 +89,9 @@ class Dialog(_TextDialog[DialogButton]):
 
     def __init__(self, title: str, text: str, answers: Sequence[DialogButton], *, until: _Until | None = None) -> None:
         super().__init__(title, text, [("escape", "Back")], "More")
-        self._answers, self._until, self._is_obsolete = answers, until, False
+        self._answers = answers
+        self._until = until
+        self._is_obsolete = False
 
     def _compose_answers(self) -> ComposeResult:
         for number, answer in enumerate(self._answers):
@@ -205,7 +212,8 @@ class QuestionDialog(_TextDialog[list[str]]):
         find_fault: Callable[[list[str]], str | None],
     ) -> None:
         super().__init__(title, text, [("enter", verb), ("escape", "goes back")], "scrolls")
-        self._questions, self._find_fault = questions, find_fault
+        self._questions = questions
+        self._find_fault = find_fault
 
     def _compose_answers(self) -> ComposeResult:
         for label, default, placeholder, is_secret in self._questions:

@@ -87,15 +87,18 @@ class KeyFooter(Widget):
         for _, binding, enabled, tooltip in _sort_bindings(screen):
             action = binding.action.rpartition(".")[2]
             if binding.key != NO_KEY and (binding.show or action == _PALETTE):
-                name, words = self.app.get_key_display(binding), binding.description
+                name = self.app.get_key_display(binding)
+                words = binding.description
                 keys.setdefault(action, _Key(binding.key, name, words, action, enabled, tooltip or words))
         palette = keys.pop(_PALETTE, None)
         if (tuple(keys.values()), palette) != (self._keys, self._palette):
-            self._keys, self._palette = tuple(keys.values()), palette
+            self._keys = tuple(keys.values())
+            self._palette = palette
             self.refresh()
 
     def _fitting_keys(self, room: int) -> list[_Key]:
-        fitting, last_first = list(self._keys), self._keys[::-1]
+        fitting = list(self._keys)
+        last_first = self._keys[::-1]
         rare = [key for name in _GIVE_WAY for key in self._keys if key.action.partition("(")[0] == name]
         for key in dict.fromkeys((*rare, *sorted(last_first, key=lambda key: key.action in _KEPT))):
             if sum(each.width for each in fitting) > room:

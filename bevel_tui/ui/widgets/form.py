@@ -60,7 +60,8 @@ class More(Widget, can_focus=True):
 
     def __init__(self, count: int, opened: bool) -> None:
         super().__init__()
-        self.count, self.opened = count, opened
+        self.count = count
+        self.opened = opened
         with_help(self, "The defaults of these settings suit most test networks.")
 
     def render(self) -> Content:
@@ -375,7 +376,8 @@ class Form(VerticalScroll, can_focus=False):
     async def toggle(self) -> None:
         """Show the advanced settings and go to the first one, or hide them and go back."""
         async with self._showing:
-            earlier_paths, focused = {row.field.path for row in self.query(FieldRow)}, self.screen.focused
+            earlier_paths = {row.field.path for row in self.query(FieldRow)}
+            focused = self.screen.focused
             self._opened = not self._opened
             await self._rebuild_rows()
         self.judge()

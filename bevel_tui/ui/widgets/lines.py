@@ -62,7 +62,8 @@ class Lines(ScrollView, can_focus=True):
     ) -> None:
         """With a `title`, the lines are in a panel."""
         super().__init__(id=id, classes="panel" if title else classes)
-        self.can_focus, self.pattern = can_focus, ""
+        self.can_focus = can_focus
+        self.pattern = ""
         if title:
             self.border_title = Content(title)
         self._match: int | None = None
@@ -86,7 +87,8 @@ class Lines(ScrollView, can_focus=True):
         If `about` changes, the view starts at the top, or with `tail` at the end. With `tail` it follows new lines
         until the user scrolls up.
         """
-        new, self._about = about != self._about, about
+        new = about != self._about
+        self._about = about
         if lines == self._shown and not new:
             return
         at_end = tail and (new or self.scroll_offset.y >= self.max_scroll_y - 1)
@@ -174,7 +176,8 @@ class Lines(ScrollView, can_focus=True):
         theme_colours = self.app.theme_variables
         muted = theme_colours.get("text-muted", "auto")
         if muted.startswith("auto"):
-            foreground, background = Color.parse(theme_colours["foreground"]), Color.parse(theme_colours["background"])
+            foreground = Color.parse(theme_colours["foreground"])
+            background = Color.parse(theme_colours["background"])
             return Style(color=foreground.blend(background, 0.35).rich_color)
         return Style(color=Color.parse(muted).rich_color)
 

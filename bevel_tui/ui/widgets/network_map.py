@@ -45,7 +45,8 @@ class NetworkMap(Lines):
 
     def __init__(self) -> None:
         super().__init__(id="map")
-        self._drawing, self._most_lines = Drawing(), 1
+        self._drawing = Drawing()
+        self._most_lines = 1
         self._picture = RenderedDrawing([], {})
         self._chosen: DrawingPart | None = None
         self._drawn: tuple[object, ...] = ()
@@ -60,7 +61,8 @@ class NetworkMap(Lines):
 
     def show_drawing(self, drawing: Drawing, most_lines: int) -> None:
         """Show the drawing. An unchanged one is not laid out again."""
-        self._drawing, self._most_lines = drawing, max(1, most_lines)
+        self._drawing = drawing
+        self._most_lines = max(1, most_lines)
         self._draw()
 
     def _draw(self, *, has_focus: bool | None = None) -> None:

@@ -22,7 +22,9 @@ class OptionEntry(Visual):
     """A title with a description below it. The description stays indented when it wraps."""
 
     def __init__(self, title: Content, words: Content, indent: int = 2) -> None:
-        self._title, self._words, self._indent = title, words, indent
+        self._title = title
+        self._words = words
+        self._indent = indent
         #: the last width, and the text for it. A list asks for the same width several times per layout
         self._wrapped: tuple[int, Content] | None = None
 

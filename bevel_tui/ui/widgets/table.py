@@ -117,7 +117,8 @@ class Table(DataTable[Text]):
         return self.content_region.width - 1 - 2 * len(self.columns)
 
     def _show_rows(self, rows: Sequence[Row]) -> None:
-        columns, self._room = self.ordered_columns, self._measure_room()
+        columns = self.ordered_columns
+        self._room = self._measure_room()
         table = [[column.label for column in columns], *(cells for _, cells in rows)]
         widths = _fit_columns(table, self._room)
         rows = [(key, tuple(map(_cut_cell, cells, widths))) for key, cells in rows]
@@ -126,7 +127,8 @@ class Table(DataTable[Text]):
             self._update_cells(rows)
             return
         for column, width in zip(columns, widths, strict=True):
-            column.auto_width, column.width = False, width
+            column.auto_width = False
+            column.width = width
         self._replace_rows(rows)
 
     def _update_cells(self, rows: Sequence[Row]) -> None:
@@ -178,7 +180,8 @@ class Table(DataTable[Text]):
             self._sort_by(event.column_index, inverted=same and not self._inverted)
 
     def _sort_by(self, column_number: int | None, *, inverted: bool) -> None:
-        self._sorted_column, self._inverted = column_number, inverted
+        self._sorted_column = column_number
+        self._inverted = inverted
         for number, column in enumerate(self.ordered_columns):
             label = column.label.plain.rstrip(" ↑↓")
             column.label = Text(f"{label} {'↓' if inverted else '↑'}" if number == column_number else label)

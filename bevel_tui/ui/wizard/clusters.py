@@ -39,7 +39,8 @@ from bevel_tui.views.text_filter import is_match
 #: seconds for which answers are collected before they are drawn
 _TOGETHER = 0.05
 #: the widths of a step and of the preview with the margins, as in wizard.tcss
-_PAGE, _PREVIEW = 150, 41
+_PAGE = 150
+_PREVIEW = 41
 _SOURCES = {"own": START_ENTRIES["new"], "local": START_ENTRIES["local"], "simulated": START_ENTRIES["sandbox"]}
 
 
@@ -66,7 +67,8 @@ class ContextTable(Table):
         """Move the cursor to the clicked row, and tick it."""
         event.prevent_default()
         event.stop()
-        row, column = event.style.meta.get("row", -1), event.style.meta.get("column", -1)
+        row = event.style.meta.get("row", -1)
+        column = event.style.meta.get("column", -1)
         if 0 <= row < self.row_count:
             is_tick = row == self.cursor_row or column in (0, 1)  # the name is the label of the box
             self.move_cursor(row=row)
@@ -103,7 +105,8 @@ class ClustersScreen(StepScreen):
         return ["own", *(["local"] if hooks.deploy else []), *(["simulated"] if hooks.sandbox else [])]
 
     def content(self) -> ComposeResult:
-        if len(sources := self._list_sources()) > 1:
+        sources = self._list_sources()
+        if len(sources) > 1:
             choice = SourceChoice(sources, self.setup.source, describe=_describe_source, id="source")
             yield with_help(
                 choice, "Press Left or Right to choose where the network runs. Your other answers are kept."
@@ -150,7 +153,8 @@ class ClustersScreen(StepScreen):
 
     def select_entry(self, root: YamlPath) -> None:
         """Put the cursor on the context of a cluster."""
-        context, order = self.draft.contexts[int(root[1])], self._context_order()
+        context = self.draft.contexts[int(root[1])]
+        order = self._context_order()
         if context in order:
             self.table.move_cursor(row=order.index(context))
 
@@ -158,7 +162,8 @@ class ClustersScreen(StepScreen):
         table = self.table
         self._widths = columns
         with self.prevent(DataTable.RowHighlighted):
-            order, current = self._context_order(), self.current
+            order = self._context_order()
+            current = self.current
             # a cursor that nobody has moved stays at the top
             is_followed = current in order and (table.cursor_row > 0 or current in self.draft.contexts)
             table.clear(columns=True)
@@ -182,7 +187,8 @@ class ClustersScreen(StepScreen):
         return column_widths(room, self.setup.rows.values())
 
     def on_resize(self) -> None:
-        if (columns := self._choose_columns()) != self._widths:
+        columns = self._choose_columns()
+        if columns != self._widths:
             self._fill_table(columns)
         self._show_context()
 
@@ -258,8 +264,11 @@ class ClustersScreen(StepScreen):
         """Draw the answers that have arrived since the last call, so that hundreds of rows cause no delay."""
         if not self.query("#contexts"):  # the wizard is closing
             return
-        news, self._news = self._news, set()
-        columns, sunk, self._sunk = self._choose_columns(), self._sunk, self._find_dead_contexts()
+        news = self._news
+        self._news = set()
+        columns = self._choose_columns()
+        sunk = self._sunk
+        self._sunk = self._find_dead_contexts()
         if columns != self._widths or sunk != self._sunk:
             self._fill_table(columns)
             self.call_later(self._show_fields)
@@ -395,7 +404,8 @@ class ClustersScreen(StepScreen):
             return "The simulated clusters are still starting."
         if not self.draft.clusters:
             return _NONE_SELECTED if self.table.row_count else _PLAIN_NOTHING
-        if message := super().complaint():
+        message = super().complaint()
+        if message:
             self._show_wrong()
         return message
 

@@ -47,7 +47,8 @@ _DISPENSABLE = ("Installed", "Version", "Storage", "Rights", "Balancer")
 
 def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tuple[Text, ...]:
     """The cells of a context in these columns."""
-    grey, is_dead = "dim" if row.state in ("dead", "waiting") else "", row.state == "dead"
+    grey = "dim" if row.state in ("dead", "waiting") else ""
+    is_dead = row.state == "dead"
     cells = {
         "Use": Text("[x]", "bold green") if used else Text("[ ]", grey),
         "Context": Text(shortened(row.context, columns["Context"]), grey if is_dead else "bold" if used else ""),

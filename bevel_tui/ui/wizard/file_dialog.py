@@ -47,13 +47,17 @@ class FileDialog(ModalScreen[Path | None]):
         """`names`: presets to offer and their descriptions. `own`: a file that may be replaced without asking."""
         super().__init__()
         self._own = own
-        self._heading, self._path, self._saving, self._names = title, path, saving, dict(names or {})
+        self._heading = title
+        self._path = path
+        self._saving = saving
+        self._names = dict(names or {})
         self._asked: str | None = None
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(classes="dialog", can_focus=False) as box:
             keys = (("enter", "Save" if self._saving else "Open"), ("tab", "Complete"), ("escape", "Back"))
-            box.border_title, box.border_subtitle = self._heading, link_keys(*keys)
+            box.border_title = self._heading
+            box.border_subtitle = link_keys(*keys)
             yield Input(self._path, id="path", compact=True, placeholder="path to a file")
             yield Static("", id="said")
             if self._names:
@@ -120,7 +124,8 @@ class FileDialog(ModalScreen[Path | None]):
         entry = self.query_one(Input)
         stem, names = _match_files(entry.value)
         if not names:
-            stem, names = "", [name for name in self._names if name.startswith(entry.value)]
+            stem = ""
+            names = [name for name in self._names if name.startswith(entry.value)]
         if not names:
             return
         entry.value = stem + os.path.commonprefix(names)  # noqa: RUF071 - letter by letter, as shells complete

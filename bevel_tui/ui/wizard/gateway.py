@@ -71,7 +71,8 @@ class GatewayScreen(StepScreen):
             if GATEWAYS[name].is_installable:
                 new |= _list_editions(name)
                 sentence = "You enter the name of its Service"
-            if found := self._list_found(name):
+            found = self._list_found(name)
+            if found:
                 scope = "Found in" if len(found) >= len(self.draft.clusters) else "Only in"
                 existing = {f"{name}:{_EXISTING}": Label(title, f"{scope} {', '.join(found)}"), **existing}
             else:

@@ -63,7 +63,10 @@ class NetworkActions:
     """The actions on one network, as its clusters have stored it."""
 
     def __init__(self, app: App[int], setup: Setup, network: Network, *, simulated: bool = False) -> None:
-        self._app, self._setup, self._network, self._simulated = app, setup, setup.aim(network), simulated
+        self._app = app
+        self._setup = setup
+        self._network = setup.aim(network)
+        self._simulated = simulated
         self._name = network.name
 
     def _find_preset(self) -> Path | None:
@@ -161,7 +164,8 @@ class NetworkActions:
         with show_waiting(self._app, "Reading the certificates..."):
             renewals = await api.due_renewals(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig)
         others = "\n".join(strip_styles(describe_renewal(renewal)) for renewal in renewals if renewal.state != "due")
-        if due := [renewal for renewal in renewals if renewal.state == "due"]:
+        due = [renewal for renewal in renewals if renewal.state == "due"]
+        if due:
             self._confirm_renewal(days, due, others)
         else:
             text = others or f"None of your certificates expires within {plural(days, 'day')}."
@@ -180,7 +184,8 @@ class NetworkActions:
             f"As a command: {command}",
         )
         start = partial(self._open_task, "Renewal", command, lambda task: self._renew(task, days, due))
-        title, text = f"Renew {plural(len(due), 'identity', 'identities')}?", "\n\n".join(filter(None, parts))
+        title = f"Renew {plural(len(due), 'identity', 'identities')}?"
+        text = "\n\n".join(filter(None, parts))
         offer_answers(self._app, title, text, NOT_NOW, DialogButton("r", "Renew", start, danger=True))
 
     def _open_task(self, title: str, command: str, work: Callable[[TaskScreen], Awaitable[str]]) -> None:
@@ -313,9 +318,11 @@ class NetworkActions:
 
     def _ask_for_name(self, options: RunOptions, losses: Sequence[str] = ()) -> None:
         name = self._name
-        effect, flags = "Its volumes and keys stay, and a deployment uses them again.", []
+        effect = "Its volumes and keys stay, and a deployment uses them again."
+        flags = []
         if options.purge_data:
-            effect, flags = "Its volumes, keys and namespaces are deleted for ever.", ["--purge-data"]
+            effect = "Its volumes, keys and namespaces are deleted for ever."
+            flags = ["--purge-data"]
         flags += [word for need in options.allow_destructive for word in ("--allow-destructive", need)]
         lines = (f"All nodes of {name} are removed from {self._describe_places()}. {effect}", *losses, "")
         text = "\n".join((*lines, f"As a command: {self._write_command('destroy', *flags)}"))

@@ -93,7 +93,8 @@ class OrganizationsScreen(StepScreen):
         all_tables = tables.list_tables(self.draft)
         if self._list not in all_tables:
             self._list = ORGANIZATIONS
-        box, table = self.query_one("#lists", TabbedBox), self.table
+        box = self.query_one("#lists", TabbedBox)
+        table = self.table
         if len(all_tables) > 1:
             box.show_tabs([each.title for each in all_tables], all_tables.index(self._list))
         else:
@@ -135,7 +136,8 @@ class OrganizationsScreen(StepScreen):
     @on(DataTable.RowHighlighted)
     async def _edit_selected(self) -> None:
         """Show the selected row in the form, and a problem of it that no field shows."""
-        root, note = self._selected_root, self.query_one("#organization-note", Static)
+        root = self._selected_root
+        note = self.query_one("#organization-note", Static)
         await self.query_one(Form).show((questions.entry(self.draft, root),) if root is not None else ())
         if root is None:
             text = f"There are no {self._list.title.lower()} yet. Press + to add one."
@@ -236,7 +238,8 @@ class OrganizationsScreen(StepScreen):
 
     def complaint(self) -> str | None:
         """Select the first row with an error, so that its field is visible."""
-        if message := super().complaint():
+        message = super().complaint()
+        if message:
             self.select_entry(questions.errors_of(self.section, self.draft)[0].path)
             self.call_later(self._edit_selected)
         return message

@@ -163,7 +163,8 @@ class PlainWizard:
             for section in questions.SECTIONS[:-1]:
                 self.chapter(section, is_brief=True)
         while True:
-            if (outcome := self._review_answers()) is not None:
+            outcome = self._review_answers()
+            if outcome is not None:
                 return outcome
 
     # ------------------------------------------------------------ start
@@ -188,7 +189,8 @@ class PlainWizard:
             self.setup.plan_local_clusters(LOCAL_CONTEXTS)
             self.setup.draft.pick(LOCAL_CONTEXTS)
         elif way == "sandbox":
-            self._sandbox, self.setup.kubeconfig = True, None
+            self._sandbox = True
+            self.setup.kubeconfig = None
             self.setup.learn_simulated(SANDBOX_CONTEXTS)
             self.setup.draft.pick(SANDBOX_CONTEXTS)
 
@@ -278,7 +280,8 @@ class PlainWizard:
 
     def _ask_field(self, section: questions.Section, field: Field) -> None:
         draft = self.setup.draft
-        value, current_answer = draft.get(field.path), draft.show(field)
+        value = draft.get(field.path)
+        current_answer = draft.show(field)
         is_of_section = field.path == (section.id, "type")
         label = f"  {section.sentence if is_of_section else field.question or field.label}"
         if field.help and field.kind == "choice" and not (field.question or is_of_section):
@@ -359,7 +362,8 @@ class PlainWizard:
     # ------------------------------------------------------------ review
 
     def _review_answers(self) -> WizardOutcome | None:
-        setup, count = self.setup, len(questions.SECTIONS)
+        setup = self.setup
+        count = len(questions.SECTIONS)
         self.ask.write_line(f"\nStep {count} of {count}. {questions.SECTIONS[-1].title}")
         self._write_review()
         choices = [(s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}") for s in questions.SECTIONS[:-1]]
@@ -380,7 +384,8 @@ class PlainWizard:
         return WizardOutcome("deploy" if way == "deploy" else "saved", path, self._sandbox)
 
     def _write_review(self) -> None:
-        setup, judgement = self.setup, self.setup.draft.judge()
+        setup = self.setup
+        judgement = self.setup.draft.judge()
         if judgement.network is not None:
             has_room_for_comments = shutil.get_terminal_size().columns >= 120
             self.ask.write_line((setup.text() or "") if has_room_for_comments else setup.plain_text())
@@ -389,7 +394,8 @@ class PlainWizard:
             for step in plan.steps:
                 if isinstance(step, AddressStep) and step.public_address:
                     self.ask.write_line(f"{describe_forwarding(step)}.")
-        if file_settings := questions.unasked(setup.draft):
+        file_settings = questions.unasked(setup.draft)
+        if file_settings:
             self.ask.write_line(f"Settings that you can change in the file: {', '.join(file_settings)}")
         for problem in judgement.problems:
             severity = "Error" if problem.severity == "error" else "Note"

@@ -127,7 +127,8 @@ def draw_summary(
 
 def _list_tasks(plan: Plan) -> list[str]:
     tasks = list_firewall_tasks(plan)
-    if domains := [f"*.{step.domain}" for step in plan.steps if isinstance(step, DnsStep) and step.mode == "manual"]:
+    domains = [f"*.{step.domain}" for step in plan.steps if isinstance(step, DnsStep) and step.mode == "manual"]
+    if domains:
         tasks.append(f"Create the DNS records that the deployment shows, for {few(domains)}")
     return tasks
 
@@ -148,7 +149,8 @@ def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Li
     for name, *cells in table:
         text = "".join(cell.rjust(width + 2) for cell, width in zip(cells, widths, strict=True))
         lines.append(canvas.fit((f"  {name:<{name_width}}{text}", "" if lines else "dim")))
-    if (total := functools.reduce(operator.add, wanted.values())).silent:
+    total = functools.reduce(operator.add, wanted.values())
+    if total.silent:
         lines += wrap(canvas, (f"  {total.silent} of {total.pods} pods have no resource requests.", "dim"))
     return lines
 

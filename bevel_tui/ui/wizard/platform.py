@@ -48,7 +48,8 @@ class PlatformScreen(StepScreen):
     def show_answers(self) -> None:
         """Describe the chosen ledger, and say whether its version was tried."""
         super().show_answers()
-        record, form = PLATFORMS[self.draft.platform], self.query_one(Form)
+        record = PLATFORMS[self.draft.platform]
+        form = self.query_one(Form)
         form.note(("platform", "version"), *judge_version(self.draft))
         form.judge()
         sentence = record.sentence if self.app.size.height >= 30 else ""  # the list has its first words

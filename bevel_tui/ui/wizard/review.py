@@ -69,7 +69,8 @@ _VIEWS: tuple[tuple[View, str], ...] = (
 async def _preview_with_consents(network: Network, options: RunOptions) -> Preview:
     """A consent can change the plan, so the question shows the effects that the deployment has with it."""
     preview = await api.preview(network, options)
-    if names := list_needed_names(preview):
+    names = list_needed_names(preview)
+    if names:
         with suppress(BevelError):
             consented = await api.preview(network, replace(options, allow_destructive=names))
             return replace(preview, effects=consented.effects, shown=consented.shown)
@@ -198,7 +199,9 @@ class ReviewScreen(StepScreen):
         network = self.draft.judge().network if self.setup.is_running else None
         if network == self._compared:
             return
-        self._compared, self._comparison, self._deploys_after_comparison = network, None, False
+        self._compared = network
+        self._comparison = None
+        self._deploys_after_comparison = False
         if network is not None:
             self._view = "changes"
             self._compare(network)
@@ -207,7 +210,8 @@ class ReviewScreen(StepScreen):
 
     @work(exclusive=True, group="compare", description="compare")
     async def _compare(self, network: Network) -> None:
-        target, kubeconfig = self.setup.aim(network), self.setup.kubeconfig
+        target = self.setup.aim(network)
+        kubeconfig = self.setup.kubeconfig
         result: PresetComparison | BevelError
         try:
             await asyncio.to_thread(api.prepare)
@@ -256,7 +260,8 @@ class ReviewScreen(StepScreen):
             for section in questions.SECTIONS
             if (summary := summarize_section(self.draft, section.id))
         ]
-        if file_settings := ", ".join(questions.unasked(self.draft)):
+        file_settings = ", ".join(questions.unasked(self.draft))
+        if file_settings:
             options.append(Option(fact("Only in file", file_settings), disabled=True))
         for number, problem in enumerate(self._problems):
             option = Option(draw_complaint(problem, f"{format_path(place(problem))}: "), id=f"problem-{number}")
@@ -269,7 +274,8 @@ class ReviewScreen(StepScreen):
         focus: YamlPath | None = None
         if name.startswith("problem-"):
             problem = self._problems[int(name.removeprefix("problem-"))]
-            name, focus = questions.section_of(problem, self.draft).id, place(problem)
+            name = questions.section_of(problem, self.draft).id
+            focus = place(problem)
             if name == "review":
                 return
         self.app.push_screen(screen_of(name, self.setup, editing=True, focus=focus))
@@ -340,7 +346,8 @@ class ReviewScreen(StepScreen):
 
     def action_next(self) -> None:
         """Deploy, if there are no errors."""
-        if errors := self.draft.judge().errors:
+        errors = self.draft.judge().errors
+        if errors:
             self.notify(errors[0].message, title="Not complete", severity="error")
             return
         if self.setup.hooks.deploy is None:
@@ -348,7 +355,8 @@ class ReviewScreen(StepScreen):
             return
         self._compare_if_running()
         self.setup.consent = ()
-        unknown, comparison = self.setup.unknown_contexts(), self._comparison
+        unknown = self.setup.unknown_contexts()
+        comparison = self._comparison
         if unknown:
             self._offer_rehearsal(unknown)
         elif self._compared is not None and comparison is None:
@@ -382,7 +390,8 @@ class ReviewScreen(StepScreen):
         show_dialog(self.app, ask_consent("This deployment deletes data", text, names, verb="deploys"), deploy)
 
     def _confirm_deployment(self) -> None:
-        simulated, parts = self.setup.is_simulated, self._describe_deployment()
+        simulated = self.setup.is_simulated
+        parts = self._describe_deployment()
         answers = [DialogButton("d", "Deploy", self._start_deployment, danger=not simulated)]
         if self.setup.dirty:
             parts.append(
@@ -401,7 +410,8 @@ class ReviewScreen(StepScreen):
         """Paragraphs that name releases, clusters and contexts."""
         network = self.draft.judge().network
         assert network is not None  # noqa: S101 - it has no errors
-        clusters, plan = targets(self.setup.aim(network)), api.plan(network)
+        clusters = targets(self.setup.aim(network))
+        plan = api.plan(network)
         width = max((len(name) for name, _ in clusters), default=0)
         places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in clusters)
         if isinstance(self._comparison, PresetComparison):

@@ -30,7 +30,8 @@ class PresetSaver:
     def save(self) -> None:
         """Ask for the path the first time, and always without `after`."""
         setup = self.setup
-        if errors := setup.draft.judge().errors:
+        errors = setup.draft.judge().errors
+        if errors:
             self.app.notify(errors[0].message, title="Not saved: the answers have errors", severity="error")
         elif self.after is not None and setup.saved is not None:
             self._save_to(setup.saved)
@@ -63,7 +64,8 @@ class PresetSaver:
             self.app.notify(f"{path}: {error.strerror}", title="Not saved", severity="error")
             return
         except BevelError as error:
-            write_anew, text = partial(self._write, path, anew=True), "\n".join((error.message, *error.details))
+            write_anew = partial(self._write, path, anew=True)
+            text = "\n".join((error.message, *error.details))
             replace = DialogButton("r", "Replace the file and its comments with my answers", write_anew, danger=True)
             offer_answers(self.app, "Not saved", text, DialogButton("b", "Back"), replace)
             return

@@ -35,7 +35,8 @@ class ServicesScreen(StepScreen):
     @work(exclusive=True, group="try")
     async def action_try(self) -> None:
         """Test whether each secret and each chart exists."""
-        form, network = self.query_one(Form), self.draft.judge().network
+        form = self.query_one(Form)
+        network = self.draft.judge().network
         fields = self.section.list_fields(self.draft)
         charts = [field.path for field in fields if field.path[0] == "charts"]
         if not self._try_secrets(form, fields) and not charts:

@@ -154,7 +154,8 @@ class Setup:
 
         self.file = PresetFile.read(saved) if saved is not None else None
         self.draft.load(network)
-        self.saved, self.consent = saved, ()
+        self.saved = saved
+        self.consent = ()
         for row in self.rows.values():
             self.draft.learn(row)
         self._saved_text = self.text() if network is not None else None
@@ -296,7 +297,8 @@ class Setup:
         """
         from bevel_tui.ui.wizard.preset_file import write_preset
 
-        network, text = self.draft.judge().network, None
+        network = self.draft.judge().network
+        text = None
         if network is None:
             raise ValueError("the answers have errors")
         if self.file is not None and not anew:

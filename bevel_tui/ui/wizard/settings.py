@@ -69,7 +69,8 @@ class SettingsTable(Table):
 
     async def on_click(self, event: events.Click) -> None:
         event.prevent_default()
-        if 0 <= (row := event.style.meta.get("row", -1)) < self.row_count:
+        row = event.style.meta.get("row", -1)
+        if 0 <= row < self.row_count:
             self.move_cursor(row=row)
             await self.screen.run_action("edit")
 
@@ -87,7 +88,8 @@ class SettingsScreen(BaseScreen):
 
     def __init__(self, setup: Setup, *, simulated: bool = False) -> None:
         super().__init__()
-        self.setup, self._beginning = setup, setup.beginnings
+        self.setup = setup
+        self._beginning = setup.beginnings
         self._simulated = simulated or setup.is_simulated
         self._network_name = str(setup.draft.get(("name",)))
         self._edit: _Edit | None = None
@@ -177,13 +179,12 @@ class SettingsScreen(BaseScreen):
         return "default" if running is None else describe_default(self._running_draft, running)
 
     def _draw_row(self, key: str) -> tuple[Text, ...]:
-        setting, kind = self._settings[key], "dim" if self._locks.get(key) else ""
+        setting = self._settings[key]
+        kind = "dim" if self._locks.get(key) else ""
         value = self._running_settings.get(key, setting).text if key in self._former else setting.text
         if self._is_edited(key):
-            value, kind = (
-                f"{value or self._describe_default(key)} → {setting.text or self._describe_default(key)}",
-                "bold",
-            )
+            value = f"{value or self._describe_default(key)} → {setting.text or self._describe_default(key)}"
+            kind = "bold"
         notes = self._list_notes(key)
         effect = plain_cell("cannot change" if self._locks.get(key) else "", "dim")
         if notes:
@@ -194,7 +195,8 @@ class SettingsScreen(BaseScreen):
 
     def _list_notes(self, key: str) -> list[tuple[str, str]]:
         """The errors of a setting, or else the effects of its edit."""
-        setting, judgement = self._settings[key], self.setup.draft.judge()
+        setting = self._settings[key]
+        judgement = self.setup.draft.judge()
         errors = [("✗", each.message) for each in judgement.at(setting.field.path) if each.severity == "error"]
         if errors or not self._is_edited(key):
             return errors
@@ -203,11 +205,14 @@ class SettingsScreen(BaseScreen):
     @on(DataTable.RowHighlighted)
     def _describe_selected(self) -> None:
         key = self._edit.key if self._edit is not None else self.table.selected_key
-        title, lines = "", [Content.styled("No setting matches.", "$text-muted")]
+        title = ""
+        lines = [Content.styled("No setting matches.", "$text-muted")]
         if key in self._settings:
             field = self._settings[key].field
-            title, lines = field.label, [Content.styled(field.help, "$text-muted")]
-            if lock := self._locks.get(key):
+            title = field.label
+            lines = [Content.styled(field.help, "$text-muted")]
+            lock = self._locks.get(key)
+            if lock:
                 lines = [Content(f"Cannot change: {lock}.")]
             elif self._edit is not None and self.setup.draft.judge().at(field.path):
                 lines = []  # the field shows its problem

@@ -234,7 +234,8 @@ class StartScreen(BaseScreen):
         for widget in self.query("#start-preview") if selected else ():
             preview = cast("Lines", widget)
             canvas = Canvas(max(40, preview.room), preview.content_region.height)
-            if network := self._networks.get(selected):
+            network = self._networks.get(selected)
+            if network:
                 title = network.summary.facts.name
                 lines = start_preview.draw_network(network.summary, network.enter_label, canvas)
             elif draft := self._drafts.get(selected):
@@ -266,7 +267,8 @@ class StartScreen(BaseScreen):
                 self._networks[key] = network._replace(summary=forget_state(network.summary))
         self._show_drafts()
         self.workers.cancel_group(self, "networks")
-        if (watch := self.setup.hooks.watch) is None:
+        watch = self.setup.hooks.watch
+        if watch is None:
             return
         if self._clusters:
             self._watch_networks(watch, self.setup.own_kubeconfig, False)
@@ -387,11 +389,13 @@ class StartScreen(BaseScreen):
 
     def _offer_menu(self, network: _ListedNetwork) -> None:
         summary = network.summary
-        if (actions := self._make_actions(network)) is not None:
+        actions = self._make_actions(network)
+        if actions is not None:
             actions.offer_menu(summary.state, can_close=summary.can_close, watch=partial(self._watch_network, network))
 
     def action_manage(self, verb: str) -> None:
-        if (actions := self._make_actions(self._networks[self._selected_id])) is not None:
+        actions = self._make_actions(self._networks[self._selected_id])
+        if actions is not None:
             getattr(actions, verb)()
 
     def _make_actions(self, network: _ListedNetwork) -> NetworkActions | None:

@@ -55,13 +55,15 @@ class Steps(Widget):
                 cast("StepScreen", self.screen).visit(section)
 
     def _step_line(self, *, names: bool) -> Content:
-        line, self._spans = Content(""), []
+        line = Content("")
+        self._spans = []
         position = [section.id for section in questions.SECTIONS].index(self._here)
         for index, section in enumerate(questions.SECTIONS):
             if index:
                 joint = " ─── " if self.size.width >= 100 else "›"
                 line += Content.styled(joint, "$primary" if index <= position else "$text-muted")
-            start, title = line.cell_length, f" {section.title if names else index + 1} "
+            start = line.cell_length
+            title = f" {section.title if names else index + 1} "
             if index == position:
                 line += Content.styled(f" {section.title} ", "bold $background on $primary")
             elif index < position:
@@ -208,7 +210,8 @@ class StepScreen(BaseScreen):
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
         """Go to the questions about a part of the drawing."""
         section_id: Literal["organizations", "clusters"] = "organizations" if event.part.organization else "clusters"
-        names, name = self.draft.list_names(section_id), event.part.organization or event.part.cluster
+        names = self.draft.list_names(section_id)
+        name = event.part.organization or event.part.cluster
         index = names.index(name) if name in names else 0
         if self.section_id == section_id:
             self.select_entry((section_id, index))
@@ -264,7 +267,8 @@ class StepScreen(BaseScreen):
         own_errors = questions.errors_of(self.section, self.draft)
         if not own_errors:
             return None
-        if (row := form.wrong()) is not None:
+        row = form.wrong()
+        if row is not None:
             self.set_focus(row.control)
             row.scroll_visible(animate=False)
             return ""

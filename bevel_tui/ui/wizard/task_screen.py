@@ -44,7 +44,10 @@ class TaskScreen(TextScreen):
         simulated: bool = False,
     ) -> None:
         super().__init__(with_help(Lines(id="task", title=title), _HELP), network, simulated=simulated)
-        self.heading, self._command, self._work, self._can_stop = title, command, work, can_stop
+        self.heading = title
+        self._command = command
+        self._work = work
+        self._can_stop = can_stop
         self.cancel = api.Cancellation()
         #: ``running``, ``ok`` or ``failed``
         self.state = "running"
@@ -59,7 +62,9 @@ class TaskScreen(TextScreen):
         try:
             self.state, self._headline = "ok", await self._work(self)
         except BevelError as error:
-            self.state, self._headline, self._problem = "failed", error.message, from_error(error)
+            self.state = "failed"
+            self._headline = error.message
+            self._problem = from_error(error)
         self.redraw()
         self.refresh_bindings()
 

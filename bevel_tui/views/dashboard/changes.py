@@ -44,7 +44,8 @@ def _compare_clusters(before: Snapshot, after: Snapshot) -> Iterator[ChangeEntry
         yield from _compare_releases(old, new)
         for kind in _WATCHED:
             for subject, former, obj in _pair_objects(old, new, kind):
-                if (now := health(obj, kind)) != health(former, kind):
+                now = health(obj, kind)
+                if now != health(former, kind):
                     yield ChangeEntry(subject, now.state, f"{kind} {obj.namespace}/{obj.name}: {now.note}")
         yield from _compare_restarts(old, new)
 
@@ -53,7 +54,8 @@ def _compare_releases(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[Ch
     was = {(r.namespace, r.name): (r.status, r.revision) for r in old.releases}
     now = {(r.namespace, r.name): (r.status, r.revision) for r in new.releases}
     for key in was | now:
-        subject, name = ScreenSubject(new.cluster, "Release", *key), f"release {key[0]}/{key[1]}"
+        subject = ScreenSubject(new.cluster, "Release", *key)
+        name = f"release {key[0]}/{key[1]}"
         if key not in now:
             yield ChangeEntry(subject, "skipped", f"{name} was removed")
         elif was.get(key) != now[key]:
@@ -68,7 +70,8 @@ def _pair_objects(
     """The objects that both snapshots have, each with its former and its present form."""
     if old.objects.get(kind) is not new.objects.get(kind):
         for obj in new.of(kind):
-            if (former := old.find(kind, obj.namespace, obj.name)) is not None:
+            former = old.find(kind, obj.namespace, obj.name)
+            if former is not None:
                 yield ScreenSubject(new.cluster, kind, obj.namespace, obj.name), former, obj
 
 
@@ -80,7 +83,8 @@ def _compare_restarts(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[Ch
 
 
 def _compare_findings(was: Diagnosis, now: Diagnosis) -> Iterator[ChangeEntry]:
-    before, after = {f.id: f for f in was.roots}, {f.id: f for f in now.roots}
+    before = {f.id: f for f in was.roots}
+    after = {f.id: f for f in now.roots}
     for key, finding in after.items():
         if key not in before:
             yield ChangeEntry(finding, finding.severity, f"{finding.code}: {finding.cause}")

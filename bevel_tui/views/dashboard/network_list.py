@@ -106,7 +106,8 @@ def draw_nodes(nodes: Sequence[NodeRow], canvas: Canvas) -> list[Line]:
     table: list[list[Span]] = [[(title, "dim") for title in ("  Node", "Organization", "Cluster", "State", "Block")]]
     shown = nodes if len(nodes) < canvas.height else nodes[: max(0, canvas.height - 2)]
     for node in shown:
-        place, (state, words, _) = node.organization.place, node.condition
+        place = node.organization.place
+        (state, words, _) = node.condition
         name = (f"{glyph(state)} {node.name}", "" if state == "ok" else style(state))
         height = "" if node.height is None else str(node.height)
         cells = [(place.organization or "", ""), (place.cluster, "dim"), (words, style(state)), (height, "")]

@@ -100,8 +100,11 @@ def count_nodes(nodes: Sequence[NodeRow]) -> str:
 def _make_row(
     snapshot: Snapshot, diagnosis: Diagnosis, organization: OrganizationRow, step: SnapshotStep, node: DrawnNode
 ) -> NodeRow:
-    place, release, cluster = organization.place, str(step.release), snapshot.cluster(step.cluster)
-    network, workload = find_network(snapshot, place), next(iter(_list_workloads(step)), None)
+    place = organization.place
+    release = str(step.release)
+    cluster = snapshot.cluster(step.cluster)
+    network = find_network(snapshot, place)
+    workload = next(iter(_list_workloads(step)), None)
     pods = find_pods(snapshot, workload) if workload is not None else []
     pod = next(iter(pods), Pod())
     figures = [each for each in list_figures(snapshot, place) if each.node == release]
@@ -155,7 +158,8 @@ def _judge_ready_node(state: NodeState, health: Health) -> Condition:
     for broken in health.broken_links:
         if broken.state.node == state.node:
             return Condition(_judge_link(broken), _LINK_WORDS.get(broken.link, "unreachable"), broken.reason)
-    if others := sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster}):
+    others = sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster})
+    if others:
         return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
         return Condition("warning", "no leader")
@@ -172,7 +176,8 @@ def _describe_pods(pods: Sequence[Pod]) -> str:
     if not pods:
         return "no pod"
     for status in pods[0].all_statuses:
-        if (reason := (status.waiting or status.terminated).reason) not in ("", "Completed"):
+        reason = (status.waiting or status.terminated).reason
+        if reason not in ("", "Completed"):
             return reason
     return "not ready" if pods[0].phase in ("", "Running") else pods[0].phase
 

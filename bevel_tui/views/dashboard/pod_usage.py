@@ -32,7 +32,8 @@ class UsageHistory:
 
     def record(self, cluster: str, namespace: str, pod_metrics: Iterable[Object]) -> None:
         """Add one sample for each PodMetrics. The namespace's other pods are forgotten."""
-        earlier, pods = self._samples.get((cluster, namespace), {}), {}
+        earlier = self._samples.get((cluster, namespace), {})
+        pods = {}
         for metrics in map(KubeObject, pod_metrics):
             usages = [container.mapping("usage") for container in metrics.parts("containers")]
             cores, memory = (float(sum(quantity(usage.get(key, 0)) for usage in usages)) for key in ("cpu", "memory"))

@@ -29,9 +29,11 @@ def draw_states(
 def draw_notes(snapshot: Snapshot, diagnosis: Diagnosis, canvas: Canvas) -> list[Line]:
     """A line each for manual changes and for insecure settings. Neither changes a state."""
     lines: list[Line] = []
-    if changes := describe_harmless_changes(snapshot, diagnosis):
+    changes = describe_harmless_changes(snapshot, diagnosis)
+    if changes:
         lines.append(canvas.fit(("Changed by hand: ", "dim"), changes))
-    if exposures := list_exposures(snapshot.checks):
+    exposures = list_exposures(snapshot.checks)
+    if exposures:
         warning = f"! {plural(len(exposures), 'insecure setting')}"
         lines.append(canvas.fit((warning, "yellow"), (": see the tab Checks", "dim")))
     return lines

@@ -25,7 +25,8 @@ class Preparation(Generic[_T]):
     result: _T
 
     def __init__(self, work: Callable[[Callable[[AnyEvent], None]], Awaitable[_T]], cancel: Cancellation) -> None:
-        self._work, self._cancel = work, cancel
+        self._work = work
+        self._cancel = cancel
 
     async def follow(self) -> AsyncIterator[AnyEvent]:
         """Do the work, and yield its events. Raises what the work raises, and BevelError if the user stops it."""

@@ -65,7 +65,8 @@ def releases(snapshot: Snapshot, diagnosis: Diagnosis, place: OverviewPlace) -> 
     objects = _ReleaseObjects(cluster, place, planned, diagnosis)
     rows = [objects.make_row(*key, installed.get(key), applications.get(key, "")) for key in {**planned, **installed}]
     for namespace in place.namespaces:
-        if others := objects.list_rows(namespace, None):
+        others = objects.list_rows(namespace, None)
+        if others:
             rows.append(ReleaseRow(namespace, None, "", 0, ObjectHealth(_find_worst(others)), others))
     return tuple(rows)
 
@@ -76,7 +77,8 @@ class _ReleaseObjects:
     def __init__(
         self, cluster: ClusterSnapshot, place: OverviewPlace, planned: _PlannedObjects, diagnosis: Diagnosis
     ) -> None:
-        self._cluster, self._planned = cluster, planned
+        self._cluster = cluster
+        self._planned = planned
         self._by_release = _group_objects(cluster, place, planned)
         findings = [finding for finding in diagnosis.findings if finding.cluster == place.cluster]
         findings.sort(key=lambda finding: finding.severity == "error")  # the last one about an object counts
@@ -88,12 +90,14 @@ class _ReleaseObjects:
         """`release` is Helm's record, and `application` that of Argo CD."""
         objects = self.list_rows(namespace, name)
         status, revision = (release.status, release.revision) if release is not None else ("", 0)
-        state, note = _find_worst(objects), status
+        state = _find_worst(objects)
+        note = status
         finding = self._findings.get(("Release", namespace, name))
         if application:
             note = f"applied by {MANAGER}: {application}"
         elif not status and self._cluster.knows("Secret"):
-            state, note = "skipped", "not installed"
+            state = "skipped"
+            note = "not installed"
         elif not status:
             note = "release not readable"
         elif status in ("failed", "superseded") or (finding is not None and finding.severity == "error"):
@@ -116,7 +120,8 @@ class _ReleaseObjects:
 
     def _judge_object(self, kind: str, obj: KubeObject) -> ObjectHealth:
         """An object may look well although something is wrong with it, such as a workload that somebody has scaled to 0."""
-        own_health, finding = health(obj, kind), self._findings.get((kind, obj.namespace or "", obj.name))
+        own_health = health(obj, kind)
+        finding = self._findings.get((kind, obj.namespace or "", obj.name))
         if finding is None or own_health.state in ("failed", "warning"):
             return own_health
         return ObjectHealth("failed" if finding.severity == "error" else "warning", f"{finding.code}, see the findings")
@@ -148,6 +153,7 @@ def _group_objects(
 
 def _find_release(kind: str, obj: KubeObject, known: Mapping[str, str], names: Container[str]) -> str | None:
     for own_kind, name in [(kind, obj.name), *((owner.kind, owner.name) for owner in obj.owners)]:
-        if release := known.get(f"{own_kind}/{obj.namespace}/{name}"):
+        release = known.get(f"{own_kind}/{obj.namespace}/{name}")
+        if release:
             return release
     return next((obj.labels[label] for label in _RELEASE_LABELS if obj.labels.get(label) in names), None)

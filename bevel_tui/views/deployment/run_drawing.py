@@ -119,7 +119,8 @@ def _list_phases(
         steps = [step for step in cluster.steps if topics[step.id].title == title]
         # a preparation shows only while it runs or has failed
         shown = [step for step in steps if topics[step.id].is_counted or step.is_current]
-        if counted := [step for step in steps if topics[step.id].is_counted]:
+        counted = [step for step in steps if topics[step.id].is_counted]
+        if counted:
             phase = _describe_topic(view, cluster, title, counted, _sum_states(view, shown))
             phases.append(phase._replace(state="failed") if title in failed_topics else phase)
     return phases
@@ -158,11 +159,13 @@ def _describe_dns(cluster: ClusterProgress, state: str) -> Phase:
 
 
 def _describe_checks(view: RunView, cluster: str, steps: Sequence[StepView], state: str) -> Phase:
-    if retried := sum(_counts_for(attempt.result, cluster) for attempt in view.list_failing_links()):
+    retried = sum(_counts_for(attempt.result, cluster) for attempt in view.list_failing_links())
+    if retried:
         return Phase(CHECKS, "warning", f"retrying {retried}")
     results = [check for check in view.checks if _counts_for(check, cluster)]
     passed = sum(check.status in ("ok", "warning") and check.category != "exposure" for check in results)
-    if failed := sum(check.status == "failed" for check in results):
+    failed = sum(check.status == "failed" for check in results)
+    if failed:
         return Phase(CHECKS, "failed", f"{failed} failed, {passed} passed")
     if state == "failed":
         return Phase(CHECKS, state, "failed")

@@ -95,7 +95,8 @@ def urgent(view: RunView) -> str | None:
     if view.held:
         return f"s/{view.held[0]}"
     running = view.list_steps("running")
-    if troubled := view.list_steps(*BAD) or [step for step in running if step.findings]:
+    troubled = view.list_steps(*BAD) or [step for step in running if step.findings]
+    if troubled:
         return f"s/{troubled[-1].id}"
     for name in view.remaining()[1]:
         if view.steps[name].state == "running":
@@ -107,15 +108,18 @@ def draw(row: OutlineRow, now: float, canvas: Canvas) -> Line:
     """The line for a row, in the canvas's width."""
     opened, closed = "▾▸" if canvas.unicode else "-+"
     mark = {None: " ", True: opened, False: closed}[row.open]
-    lead, indent = (" " * (2 * row.depth), (f"{mark} ", "dim")), 2 * row.depth + 2
+    lead = (" " * (2 * row.depth), (f"{mark} ", "dim"))
+    indent = 2 * row.depth + 2
     if row.step is not None and row.resource is not None:
         return canvas.fit(*lead, *_draw_resource(row.resource, row.step.state in BAD, indent, canvas))
     if row.step is not None:
         return canvas.fit(*lead, *_draw_step(row.step, indent, now, canvas))
     if row.organization is None:
-        name, steps = row.cluster.name, list(row.cluster.steps)
+        name = row.cluster.name
+        steps = list(row.cluster.steps)
     else:
-        name, steps = str(row.organization.name), list(row.organization.steps.values())
+        name = str(row.organization.name)
+        steps = list(row.organization.steps.values())
     return canvas.fit(*lead, canvas.sign(_state_of(steps)), (name, "bold"), "  ", *count_steps(steps))
 
 

@@ -32,7 +32,8 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Lin
         return []
     lines = [line for sentence in _list_remarks(view, finished) for line in wrap(canvas, sentence)]
     inner = Canvas(canvas.width - 4, canvas.height)
-    if verified := _list_verified(view, inner):
+    verified = _list_verified(view, inner)
+    if verified:
         note = "simulated: no containers were started" if view.simulated else ""
         lines += draw_frame(verified, canvas, [("Checks" if finished.exit_code else "Verified", "bold")], note=note)
     if finished.exit_code == 0 and (addresses := _list_addresses(view, inner)):
@@ -56,7 +57,8 @@ def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
     lines = wrap(canvas, draw_sign(state), sentence)
     if state == "failed":
         return [*lines, *ledger_line(ledger(view.checks), canvas, is_explained=True)]
-    if (line := ledger(view.checks)) is not None:
+    line = ledger(view.checks)
+    if line is not None:
         lines += wrap(canvas, draw_sign(choose_ledger_state(line)), f"Ledger {line.summary}")
     return lines
 

@@ -167,11 +167,14 @@ def _is_rehearsed(view: RunView, domain: DnsWaiting) -> bool:
 def _frame_records(view: RunView, actor: str, events: Sequence[DnsWaiting], canvas: Canvas, now: float) -> list[Line]:
     steps = [view.steps[event.step] for event in events if event.step in view.steps]
     count = plural(sum(len(event.records) for event in events), "DNS record")
-    state, title, note = "warning", f"Still missing: {count}", ""
+    state = "warning"
+    title = f"Still missing: {count}"
+    note = ""
     is_overdue = actor == "sandbox" and any(step.elapsed(now) > _SANDBOX_DELAY for step in steps)
     if view.finished is None and not is_overdue:
         state, title = ("running", f"{_CREATORS[actor]} {count}") if actor in _CREATORS else (state, f"Create {count}")
-        if budgets := [step.budget for step in steps if step.budget]:
+        budgets = [step.budget for step in steps if step.budget]
+        if budgets:
             note = f"time limit: {duration(min(budgets))}"
     wrong = list_wrong_records(events)
     if wrong and state == "warning":
@@ -189,7 +192,8 @@ def _list_records(events: Sequence[DnsWaiting], steps: Sequence[StepView], canva
     present = {change.name: change.present or () for change in list_wrong_records(events)}
     lines: list[Line] = []
     for record in records:
-        name, rest = (record.name + ".").ljust(width), f"  {record.ttl}  IN {record.type}  "
+        name = (record.name + ".").ljust(width)
+        rest = f"  {record.ttl}  IN {record.type}  "
         values = " ".join(one.value for one in present.get(record.name, ()))
         instead = (f"  (now {values})" if values else "", style("warning"))
         lines += wrap(canvas, (name, "bold"), (rest, "dim"), (record.value, "bold"), instead, hang=4)

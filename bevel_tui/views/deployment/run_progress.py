@@ -43,7 +43,8 @@ def _state_run(view: RunView) -> tuple[str, str, str]:
 
 def state_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
     """The state of a run that has ended, and the sentence that begins its summary."""
-    subject, done = _name_subject(view, names_network), _DONE.get(view.command, "done")
+    subject = _name_subject(view, names_network)
+    done = _DONE.get(view.command, "done")
     state = "ok" if finished.exit_code == 0 else "cancelled" if finished.outcome == "interrupted" else "failed"
     if refused(finished):
         if finished.outcome == "interrupted":
@@ -114,7 +115,8 @@ def draw_progress(
         note = "  Then the gateways, the nodes and the checks follow." if view.steps else ""
         return [*lines, canvas.fit((note.ljust(canvas.width - len(time)) + time, "dim"))]
     counts = [(f"{len(view.list_steps(*DONE))} of {plural(len(view.steps), 'step')} done", "")]
-    if busy := count_steps(view.list_steps("running", *BAD)):
+    busy = count_steps(view.list_steps("running", *BAD))
+    if busy:
         counts += [(", ", "dim"), *busy]
     # the bar has a steady width, and gives way to the longest counts and times
     cells = max(0, min(40, canvas.width - 64 - 2 * len(str(len(view.steps)))))
@@ -130,7 +132,8 @@ def draw_past_result(view: RunView, finished: RunFinished, canvas: Canvas, zone:
 
 
 def _describe_time(view: RunView, now: float) -> str:
-    if retries := view.list_failing_links():
+    retries = view.list_failing_links()
+    if retries:
         return f"retrying for {clock(max(0.0, *(each.time + each.seconds_left - now for each in retries)))} more"
     seconds_left = view.estimate_time_left(now)
     return f"{clock(view.elapsed(now))} elapsed" + (f", about {clock(seconds_left)} left" if seconds_left else "")

@@ -17,7 +17,12 @@ from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
 
-CLUSTER, IMAGES, GATEWAY, DNS, SETUP, CHECKS = "Cluster", "Images", "Gateway", "DNS", "Setup", "Checks"
+CLUSTER = "Cluster"
+IMAGES = "Images"
+GATEWAY = "Gateway"
+DNS = "DNS"
+SETUP = "Setup"
+CHECKS = "Checks"
 _BY_KIND = {"cluster": CLUSTER, "image": IMAGES, "address": GATEWAY, "dns": DNS, "check": CHECKS}
 _BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "Genesis", "keys": "Keys", "key": "Keys"}
 _FIRST = (CLUSTER, IMAGES, GATEWAY, DNS)

@@ -28,7 +28,10 @@ _DRAWING_WIDTH = 106
 
 def of(view: RunView) -> dict[str, object]:
     """The report of a run, finished or not. Times are ISO 8601 in UTC, durations are seconds."""
-    finished, begun, path, steps = view.finished, view.started or 0.0, critical_path(view), _in_order(view)
+    finished = view.finished
+    begun = view.started or 0.0
+    path = critical_path(view)
+    steps = _in_order(view)
     works = ledger(view.checks)
     return {
         "format": FORMAT,
@@ -182,7 +185,8 @@ def _installed_charts(view: RunView) -> list[dict[str, object]]:
     """Each chart that this run installed, once."""
     charts: dict[tuple[str, str, str], list[ReleaseApplied]] = {}
     for step in view.steps.values():
-        if (applied := step.applied) is not None:
+        applied = step.applied
+        if applied is not None:
             charts.setdefault((applied.chart, applied.chart_version, applied.chart_digest), []).append(applied)
     return [
         {

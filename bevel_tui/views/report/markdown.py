@@ -69,7 +69,8 @@ def _write_head(report: JsonView) -> str:
         lines += [f"**Simulated** clusters: {text(', '.join(report['simulated']))}. No containers were started.", ""]
     if report["error"]:
         lines += [text(report["error"].splitlines()[0]), ""]
-    if works := report["ledger"]:
+    works = report["ledger"]
+    if works:
         lines += [f"**Ledger** {word(works['status'])}: {text(works['summary'])}", ""]
     counts = ", ".join(f"{count} {word(state)}" for state, count in report["counts"].items())
     facts = [

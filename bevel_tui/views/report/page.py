@@ -77,7 +77,8 @@ def render(run_facts: Mapping[str, object]) -> str:
         f'<p class="dim">{escape_text(" · ".join(filter(None, facts)))}</p>',
         f'<p class="badge {colour}">{escape_text(headline)}</p>',
     ]
-    if works := report["ledger"]:
+    works = report["ledger"]
+    if works:
         state = f'<b class="{_state_colour(works["status"])}">{word(works["status"])}</b>'
         parts.append(f"<p><b>Ledger</b> {state}: {escape_text(works['summary'])}</p>")
     if report["simulated"]:
@@ -106,7 +107,8 @@ def render(run_facts: Mapping[str, object]) -> str:
 
 
 def _main_numbers(report: JsonView) -> str:
-    steps, counts = report["timeline"], report["counts"]
+    steps = report["timeline"]
+    counts = report["counts"]
     finished_steps = counts.get("ok", 0) + counts.get("unchanged", 0)
     checks = [check for check in report["checks"] if check["status"] != "skipped"]
     well = sum(check["status"] != "failed" for check in checks)
@@ -166,7 +168,8 @@ def _cluster_card(cluster: JsonView) -> str:
         )
         rows.append(f"<dt>{escape_text(organization['name'] or 'gateway')}</dt><dd>{state_counts}</dd>")
     for domain in cluster.parts("domains"):
-        colour, text = "warn" if domain["ready"] is None else "ok", describe_domain(domain, "resolves to ")
+        colour = "warn" if domain["ready"] is None else "ok"
+        text = describe_domain(domain, "resolves to ")
         rows.append(f'<dt>{escape_text(domain["domain"])}</dt><dd class="{colour}">{escape_text(text)}</dd>')
     address = ", ".join(cluster.texts("addresses"))
     gateway = f'<p class="dim">Gateway {escape_text(address)}</p>' if address else ""
@@ -214,7 +217,8 @@ def _timeline_section(report: JsonView) -> str:
     total_seconds = max([step["begin"] + step["seconds"] for step in steps] + [report["duration"], 0.1])
     rows = []
     for step in steps:
-        offset, width = 100 * step["begin"] / total_seconds, max(0.4, 100 * step["seconds"] / total_seconds)
+        offset = 100 * step["begin"] / total_seconds
+        width = max(0.4, 100 * step["seconds"] / total_seconds)
         label = f"{step['cluster']} {step['label']}"
         rows.append(
             f'<div class="bar"><span title="{escape_text(step["step"], 200)}">{escape_text(label, 200)}</span>'

@@ -94,7 +94,8 @@ def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
     """The objects that the cluster lacks, without replaced passwords. Raises BevelError if others contradict the backup."""
     objects = [KubeObject(obj) for obj in backup.objects]
     answers = apply_to_each(lambda obj: running.get(backup.cluster, obj.ref), objects)
-    history, identity = running.records_in(backup.cluster), _read_identity(backup)
+    history = running.records_in(backup.cluster)
+    identity = _read_identity(backup)
     recorded = _read_recorded_keys(backup, history)
     missing: list[Object] = []
     effects = []
@@ -123,10 +124,12 @@ def list_namespaces(backup: Backup) -> list[str]:
 
 def find_former_nodes(backup: Backup, running: Running) -> FormerNodes:
     """The answer to `NodesInFormerCluster`, from an observation of that cluster."""
-    identity, kubeconfig = running.identity(backup.cluster), running.clusters[backup.cluster].kubeconfig
+    identity = running.identity(backup.cluster)
+    kubeconfig = running.clusters[backup.cluster].kubeconfig
     for namespace in list_namespaces(backup):
         sets = map(Workload, running.list(backup.cluster, "apps/v1", "StatefulSet", namespace))
-        if names := tuple(stateful_set.name for stateful_set in sets if stateful_set.ready_replicas):
+        names = tuple(stateful_set.name for stateful_set in sets if stateful_set.ready_replicas)
+        if names:
             return FormerNodes(identity, namespace, names, kubeconfig)
     return FormerNodes()
 
@@ -164,7 +167,8 @@ def _describe_restore(backup: Backup, running: Running) -> Effect:
 
 def _find_running_twins(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
     """The restore beside nodes that run with the same keys in another cluster."""
-    former, identity = running.answer(NodesInFormerCluster()), running.identity(backup.cluster)
+    former = running.answer(NodesInFormerCluster())
+    identity = running.identity(backup.cluster)
     if not (former.names and former.identity and identity) or former.identity == identity:
         return []
     nodes = tuple(f"statefulset/{name}" for name in former.names)
@@ -173,7 +177,8 @@ def _find_running_twins(backup: Backup, running: Running, restore: Effect) -> li
 
 
 def _compare_records(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
-    history, name = running.records_in(backup.cluster), backup.organization
+    history = running.records_in(backup.cluster)
+    name = backup.organization
     contradictions = [*_compare_marks(backup, running), *_compare_history(backup, history)]
     owners: list[Effect] = []
     # a first deployment that was killed leaves records without fingerprints
@@ -189,7 +194,8 @@ def _compare_records(backup: Backup, running: Running, restore: Effect) -> list[
 
 
 def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
-    if (role := history.last_inventory.get("cluster")) and role != backup.cluster:
+    role = history.last_inventory.get("cluster")
+    if role and role != backup.cluster:
         yield f"it is cluster {role} of the network, but the backup is of cluster {backup.cluster}"
     if fingerprints.read_recorded(history.founding).get(backup.organization):
         if fingerprints.contradicts(_read_recorded_keys(backup, history), backup.objects):

@@ -45,7 +45,9 @@ def decide_restored_volumes(
     backup: Backup, network: Network, storage_class: str | None, running: Running
 ) -> RestoredVolumes:
     """`storage_class` is the class that the user names. Raises BevelError if the cluster cannot create the volumes."""
-    cluster, missing, notes = backup.cluster, [], []
+    cluster = backup.cluster
+    missing = []
+    notes = []
     claims = apply_to_each(lambda volume: running.get(cluster, KubeObject(volume.claim).ref), backup.volumes)
     for volume, claim in zip(backup.volumes, map(KubeObject, claims), strict=True):
         if not claim or UNFINISHED in claim.labels:
@@ -183,7 +185,8 @@ def settings_for(
     The first that exists is used: the class that the user names; for a snapshot, a class with its driver; the class or
     driver that the preset names; the default class; a class with the driver of the lost cluster.
     """
-    saved, ordered = _StorageClass(volume.storage_class), _order_classes(classes)
+    saved = _StorageClass(volume.storage_class)
+    ordered = _order_classes(classes)
     by_name = {item.name: item.settings for item in ordered}
     by_driver = {item.provisioner: item.settings for item in reversed(ordered)}
     if chosen is not None:

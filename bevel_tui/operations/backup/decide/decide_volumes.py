@@ -89,7 +89,8 @@ def decide_volumes(
     own = proposal.own_organizations
     nodes = collect_each(partial(_find_nodes, proposal), own)
     available = {node.release for node in nodes}
-    if unknown := sorted(set(releases) - available):
+    unknown = sorted(set(releases) - available)
+    if unknown:
         message = f"Your organizations have no release {', '.join(unknown)} with volumes."
         raise BevelError(Code.USAGE, message, remedy=f"Name one of: {', '.join(sorted(available))}")
 
@@ -138,7 +139,8 @@ def _plan_organization(
     for node, claims in pair_each(partial(_read_claims, running), nodes):
         unsaveable = find_unsaveable_claims(node, claims)
         problems += unsaveable.values()
-        if saveable := {name: claim for name, claim in claims.items() if name not in unsaveable}:
+        saveable = {name: claim for name, claim in claims.items() if name not in unsaveable}
+        if saveable:
             usable.append((node, saveable))
     copies = tuple(apply_to_each(lambda pair: _plan_copy(running, method, *pair), usable))
     needs_login = any(copy.node.is_stopped and not copy.snapshot_classes for copy in copies)
@@ -241,13 +243,15 @@ def _find_driver(running: Running, cluster: str, claim: KubeObject) -> str:
 
 def _describe_volume(running: Running, node: VolumeNode, claim: KubeObject) -> SavedVolume:
     """The claim without its binding to a volume or a machine, so that it can be created again, and its class."""
-    metadata, pods = _select_metadata(claim), running.namespace(node.cluster, node.namespace).pods
+    metadata = _select_metadata(claim)
+    pods = running.namespace(node.cluster, node.namespace).pods
     mark = volume_marks.read_mark(claim, volume_marks.find_pod(claim, pods))
     if mark is not None:  # a restored volume must tell which versions can read it
         metadata.setdefault("annotations", {})[volume_marks.ANNOTATION] = volume_marks.format_mark(mark)
     spec = select_fields(claim.spec, "accessModes", "resources", "storageClassName", "volumeMode")
     saved_claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
-    name, saved_class = claim.spec.text("storageClassName"), None
+    name = claim.spec.text("storageClassName")
+    saved_class = None
     if name and (live := _get_if_allowed(running, node.cluster, ObjectRef(_CLASS, "StorageClass", name))):
         saved_class = {**live, "apiVersion": _CLASS, "kind": "StorageClass", "metadata": _select_metadata(live)}
     return SavedVolume(release=node.release, claim=saved_claim, storage_class=saved_class)
@@ -262,7 +266,8 @@ def advise_pause(node: VolumeNode, context: str) -> str:
     """How to pause the program that applies the node. Argo CD and Flux start a stopped node again within seconds."""
     workload = node.workloads[0]
     labels = workload.labels
-    if application := application_of(workload):
+    application = application_of(workload)
+    if application:
         command = f"argocd app set {quoted(application)} --sync-policy none"
         return f"Disable automated sync for the Application, and re-enable it after the backup: {command}"
     if FLUX_NAME in labels:

@@ -68,7 +68,8 @@ def contradicts(saved: KubeObject, present: KubeObject, identity: OrganizationId
         return False
     if identity is not None and not identity.includes(saved):
         return False
-    old, new = _read_comparable_values(saved), _read_comparable_values(present)
+    old = _read_comparable_values(saved)
+    new = _read_comparable_values(present)
     compared = identity.private.get(saved.name) if identity is not None and saved.kind == "Secret" else None
     return any(old.get(key) != new.get(key) for key in compared or {*old, *new})
 

@@ -44,9 +44,13 @@ def _list_recreated_objects(step: Step) -> Iterator[tuple[str, str | None, str]]
 def select_backup(org: Organization, proposal: Proposal) -> Backup:
     """The objects of an organization. Raises BevelError if it has no keys, or if its cluster is not the recorded one."""
     loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.effect.cluster == org.cluster)
-    network, running, content = proposal.network, proposal.running, proposal.namespace_of(org)
-    namespace, context = content.name, running.clusters[org.cluster].context
-    home, secrets = content.manifest, content.secrets
+    network = proposal.network
+    running = proposal.running
+    content = proposal.namespace_of(org)
+    namespace = content.name
+    context = running.clusters[org.cluster].context
+    home = content.manifest
+    secrets = content.secrets
     maps = running.list(org.cluster, "v1", "ConfigMap", namespace)
     records = running.list(org.cluster, "v1", "ConfigMap", HOME, labels=f"{PART_OF}={network.name}")
     saved_objects = list(_select_irreplaceable(map(KubeObject, (*secrets, *maps)), org, proposal.plan.steps))
@@ -89,6 +93,7 @@ def _is_of_system(obj: KubeObject) -> bool:
 def _strip_object(obj: KubeObject) -> MutableObject:
     """An object without the fields that would prevent its creation in another cluster."""
     meta = select_fields(obj.meta, "name", "namespace", "labels")
-    if annotations := {key: text for key, text in obj.annotations.items() if not key.startswith(_THEIRS)}:
+    annotations = {key: text for key, text in obj.annotations.items() if not key.startswith(_THEIRS)}
+    if annotations:
         meta["annotations"] = annotations
     return {**select_fields(obj, *_FIELDS), "metadata": meta}

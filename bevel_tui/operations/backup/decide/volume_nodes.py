@@ -128,7 +128,8 @@ def _list_template_claims(workload: Workload) -> Iterator[str]:
 
 def _list_named_claims(workload: Workload) -> Iterator[str]:
     for volume in workload.pod_spec.volumes:
-        if name := volume.text("persistentVolumeClaim", "claimName"):
+        name = volume.text("persistentVolumeClaim", "claimName")
+        if name:
             yield name
 
 

@@ -35,7 +35,8 @@ from bevel_tui.tasks import gather_all
 _RESERVED_DOMAIN = re.compile(r"(^|\.)(test|example|invalid|localhost|example\.(com|net|org))$")
 _CLOUDS = ("EKS", "AKS", "GKE", "DOKS")
 #: API groups of the AWS Load Balancer Controller and of EKS Auto Mode
-_CONTROLLER, _AUTO_MODE = "elbv2.k8s.aws", "eks.amazonaws.com"
+_CONTROLLER = "elbv2.k8s.aws"
+_AUTO_MODE = "eks.amazonaws.com"
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +67,8 @@ def judge_provider(running: Running, network: Network, releases: Sequence[Planne
     new_steps = [release.step for release in releases if release.is_new]
     if not new_steps or network.gateway.type == "none":
         return []
-    cluster, server = network.cluster(new_steps[0].cluster), ApiServer()
+    cluster = network.cluster(new_steps[0].cluster)
+    server = ApiServer()
     with suppress(Forbidden):
         server = running.answer(ApiServerOf(cluster.name))
     nodes = running.list_if_allowed(cluster.name, "v1", "Node")

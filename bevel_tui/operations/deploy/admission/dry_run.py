@@ -112,7 +112,8 @@ class _Trials:
         await self._try_object(release, subject, workload.json)
         if workload.kind not in WORKLOADS:
             return
-        if (pod := await self._try_object(release, subject, build_pod(workload))) is not None:
+        pod = await self._try_object(release, subject, build_pod(workload))
+        if pod is not None:
             self.admitted[release.model, workload.name] = Pod(pod)
         for claim in build_claims(workload) if release.is_new else ():
             await self._try_object(release, subject, claim)
@@ -126,7 +127,8 @@ class _Trials:
         except ApiError as error:
             if error.status in (0, 401):
                 raise
-            message, status = " ".join(error.message.split()), error.status
+            message = " ".join(error.message.split())
+            status = error.status
         account = missing_account or Pod(obj).pod_spec.service_account or "default"
         if "error looking up service account" in message and not missing_account:
             # the first release of the namespace creates it
@@ -180,10 +182,13 @@ class DryRun:
         code = denials[0].code
         # the level must admit all pods of the namespace
         worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
-        why, remedy = f"the API server rejects them: {worst.message}", "Correct `pods` in the preset."
+        why = f"the API server rejects them: {worst.message}"
+        remedy = "Correct `pods` in the preset."
         if worst.refusal is not None:
             explanation = explain_refusal(worst.refusal, worst.message, namespace, worst.account)
-            why, remedy, arguments = explanation.cause, explanation.remedy, explanation.command
+            why = explanation.cause
+            remedy = explanation.remedy
+            arguments = explanation.command
             if code == "POD-SCC":
                 remedy += f" To allow it, run: {kubectl(self.context)} -n {namespace} {arguments}"
             elif code == "POD-SECURITY":

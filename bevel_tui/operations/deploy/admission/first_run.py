@@ -41,14 +41,16 @@ def judge_new_releases(running: Running, network: Network, releases: Sequence[Pl
     if not new_releases:
         return []
     first = new_releases[0].step
-    cluster, nodes = network.cluster(first.cluster), _list_nodes(running, first.cluster)
+    cluster = network.cluster(first.cluster)
+    nodes = _list_nodes(running, first.cluster)
     if not nodes:
         return []
     workloads = _list_workloads(new_releases)
     problems = [*_check_architecture(nodes, workloads), *_check_small_volumes(network, cluster, workloads)]
     # the placeholders of the gateways' charts do not show their tolerations
     own_workloads = _list_workloads(release for release in new_releases if release.step.origin != "gateways")
-    if taints := find_blocking_taints(nodes, own_workloads):
+    taints = find_blocking_taints(nodes, own_workloads)
+    if taints:
         if not capacity.creates_nodes_for_pods(nodes):
             problems.append(_describe_taints(taints, can_grow=capacity.can_grow(running, cluster.name)))
     elif resource := find_lacking_resource(nodes, workloads):
@@ -125,7 +127,9 @@ def find_blocking_taints(nodes: Sequence[KubeObject], workloads: Sequence[Worklo
 def _list_untolerated(node: KubeObject, pod: PodSpec) -> list[str]:
     untolerated = []
     for taint in node.spec.parts("taints"):
-        key, value, effect = taint.text("key"), taint.text("value"), taint.text("effect")
+        key = taint.text("key")
+        value = taint.text("value")
+        effect = taint.text("effect")
         if effect == "PreferNoSchedule" or _PASSING_TAINT.search(key):
             continue
         if not any(_is_tolerated(taint, toleration) for toleration in pod.parts("tolerations")):
@@ -145,7 +149,8 @@ def _measure_free_room(nodes: Sequence[KubeObject], placed: Sequence[Pod]) -> li
         used[pod.pod_spec.node_name] += measure_pod(pod.pod_spec)
     rooms = []
     for node in nodes:
-        offer, usage = node.status.mapping("allocatable"), used[node.name]
+        offer = node.status.mapping("allocatable")
+        usage = used[node.name]
         rooms.append(
             {name: 1000 * (number(offer.get(name)) or math.inf) - usage[f"requests.{name}"] for name in _CODES}
         )
@@ -159,7 +164,8 @@ def find_lacking_resource(
     rooms = _measure_free_room(nodes, placed)
     pods = _list_lasting_pods(workloads)
     for usage, spec in sorted(pods, key=lambda pod: (pod[0]["requests.memory"], pod[0]["requests.cpu"]), reverse=True):
-        cpu, memory = usage["requests.cpu"], usage["requests.memory"]
+        cpu = usage["requests.cpu"]
+        memory = usage["requests.memory"]
         tolerated = [room for node, room in zip(nodes, rooms, strict=True) if not _list_untolerated(node, spec)]
         with_memory = [room for room in tolerated or rooms if room["memory"] >= memory]
         if not with_memory:
@@ -185,9 +191,11 @@ def _describe_lack(
         place.size or place.model_fields_set & {*RESOURCE_FIELDS.values()} for place in _list_places(network, cluster)
     )
     if is_sized or not has_restricted_pods(network):
-        remedy, is_certain = "Add nodes, or request less in `pods.resources`.", False
+        remedy = "Add nodes, or request less in `pods.resources`."
+        is_certain = False
     elif can_grow:
-        remedy, is_certain = "The cluster's autoscaler must be allowed to add nodes.", False
+        remedy = "The cluster's autoscaler must be allowed to add nodes."
+        is_certain = False
     else:
         remedy = (
             "Add nodes, or set `pods.size: small` in the preset. If nodes will be added, set `pods.size: production`."
@@ -206,7 +214,8 @@ def _check_small_volumes(network: Network, cluster: Cluster, workloads: Sequence
         return
     if cluster.pods.size != "small" or any(place.volume for place in _list_places(network, cluster)):
         return
-    if sizes := [get_size(claim) for workload in workloads for claim in list_claims(workload)]:
+    sizes = [get_size(claim) for workload in workloads for claim in list_claims(workload)]
+    if sizes:
         cause = (
             f"the largest volume has {max(sizes, key=quantity)}, which is only enough for a trial: cluster {cluster.name} "
             "has the small size, which is the default if a cluster's only node lacks room"

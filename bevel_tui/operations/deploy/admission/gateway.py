@@ -26,7 +26,8 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl, quoted
 
-_CODE, _CONFLICT = "GW-REFUSED", "GW-CONFLICT"
+_CODE = "GW-REFUSED"
+_CONFLICT = "GW-CONFLICT"
 _OTHER_PORTS = "Choose free ports in gateway.p2p_ports, or name another gateway in clusters[].existing_gateway."
 _OTHER_HOSTS = "Choose another domain in clusters[].domain, or name another gateway in clusters[].existing_gateway."
 #: [envoyproxy/gateway: issue 9516; Cilium 1.19.6 marks both listeners as conflicted]
@@ -51,7 +52,8 @@ def judge_gateway(
         if existing.name is None:
             return list(_judge_controller(running, network, cluster, needs, namespaces))
         kinds = sorted({choose_kind(need) for need in needs})
-        if missing := [kind for kind in kinds if not _has_kind(running, cluster, kind, needs)]:
+        missing = [kind for kind in kinds if not _has_kind(running, cluster, kind, needs)]
+        if missing:
             remedy = (
                 "Ask the cluster's administrator for these definitions of the Gateway API; older versions have TLSRoute and "
                 "TCPRoute only in the experimental channel. Or set gateway.type to haproxy."
@@ -164,7 +166,8 @@ class _SharedGateway:
         if accepted.is_false and accepted.reason != "ListenersNotValid":
             cause = f"the controller does not accept {self._title} ({accepted.reason}: {accepted.message})"
             yield Problem(cause, "Ask the Gateway's owner to correct it.", code=_CODE)
-        if refused := listeners.list_refused_listeners(self.gateway, self.needs):
+        refused = listeners.list_refused_listeners(self.gateway, self.needs)
+        if refused:
             remedy = "Ask the Gateway's owner to correct these listeners. Traefik needs an entry point for each port."
             yield Problem(
                 f"the controller of {self._title} refuses listeners: {', '.join(refused)}", remedy, code=_CODE
@@ -246,7 +249,8 @@ class _SharedGateway:
 
     def _describe_blocked(self, need: RouteNeed) -> Problem:
         other_way = _OTHER_PORTS if need.protocol == "tcp" else _OTHER_HOSTS
-        if listener := listeners.find_carrier(self.gateway, need):
+        listener = listeners.find_carrier(self.gateway, need)
+        if listener:
             cause = f"listener {listener['name']} of {self._title} does not admit a {choose_kind(need)} from namespace {need.namespace}"
             return Problem(
                 cause, f"Ask the Gateway's owner to admit it in the listener's allowedRoutes. {other_way}", code=_CODE

@@ -103,7 +103,8 @@ def _describe(context: str, step: Step, refused: dict[NamespaceTrial, str]) -> O
         problem = make_problem("WL-CREATE", cause, "Check that the webhook's pods are running.", is_certain=False)
         return Obstacle(step.cluster, step.id, problem)
     remedy = "Ask the cluster's administrator to create them; bevel-tui then uses them as they are."
-    if command := write_creation(context, refused, message):
+    command = write_creation(context, refused, message)
+    if command:
         remedy = f"Create them with what the policy demands; bevel-tui then uses them as they are. Replace each VALUE, and run:\n{command}\n"
     elif len(refused) > 1 or next(iter(refused)).name != HOME:
         remedy += " An organization's namespace can have another name: `organizations[].namespace` in the preset."
@@ -125,6 +126,7 @@ def write_creation(context: str, trials: Iterable[NamespaceTrial], message: str)
 
 def _list_keys(message: str, part: str) -> list[str]:
     for pattern in _DEMANDS:
-        if keys := re.findall(_KEY, " ".join(re.findall(pattern.format(part=part), message.replace("~1", "/")))):
+        keys = re.findall(_KEY, " ".join(re.findall(pattern.format(part=part), message.replace("~1", "/"))))
+        if keys:
             return keys
     return ["KEY"]

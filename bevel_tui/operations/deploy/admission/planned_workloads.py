@@ -50,7 +50,8 @@ async def list_planned_releases(
     real = [step for step in models.values() if step.origin != "own" and not _is_placeholder(proposal, step)]
     texts = {**rendered, **await render_releases(tools, (step for step in real if step.id not in rendered))}
     for name in by_model:
-        if text := texts.get(name):
+        text = texts.get(name)
+        if text:
             by_model[name] = _select_workloads_and_claims(objects(text))
     return [
         PlannedRelease(step, not proposal.decisions[step.id].records, model, by_model[model]) for step, model in pairs
@@ -99,7 +100,8 @@ def as_applied(obj: Workload, namespace: str) -> Workload:
 
 def build_pod(workload: Workload) -> MutableObject:
     """Return the pod that the controller of an applied workload would create, under a name that is not in use."""
-    name, template = workload.name, workload.template.meta
+    name = workload.name
+    template = workload.template.meta
     volumes = {volume["name"]: volume.json for volume in workload.pod_spec.volumes}
     for claim in workload.claim_templates:
         volumes[claim.name] = {"name": claim.name, "persistentVolumeClaim": {"claimName": f"{claim.name}-{name}-0"}}

@@ -128,14 +128,16 @@ def judge_load_balancer(proposal: Proposal, cluster: str, releases: Sequence[Pla
                 continue
         except Forbidden:
             continue
-        server, facts = _read_server(running, cluster), _read_objects(running, cluster)
+        server = _read_server(running, cluster)
+        facts = _read_objects(running, cluster)
         facts = replace(
             facts,
             provider=detect_provider(server.version, server.url, facts.nodes, server.groups),
             api_groups=server.groups,
             gets_addresses=running.answer(GetsAddresses(cluster)),
         )
-        if problem := check_load_balancer(facts, [port.number("port") for port in service.ports], ref).problem:
+        problem = check_load_balancer(facts, [port.number("port") for port in service.ports], ref).problem
+        if problem:
             obstacles.append(Obstacle(cluster, step.id, problem))
     return obstacles
 

@@ -48,7 +48,8 @@ def judge_quotas(
 def _compare(namespace: str, quota: KubeObject, lasting: Usage, job: Usage) -> Iterator[Problem]:
     """Yield a problem for each amount that is too small."""
     for name, hard in quota.spec.mapping("hard").items():
-        key, limit = _ALIASES.get(name, name), _to_thousandths(hard)
+        key = _ALIASES.get(name, name)
+        limit = _to_thousandths(hard)
         needed = _to_thousandths(quota.status.value("used", name)) + lasting[key] + job[key]
         if lasting[key] + job[key] <= 0 or needed <= limit:
             continue
@@ -61,7 +62,8 @@ def _compare(namespace: str, quota: KubeObject, lasting: Usage, job: Usage) -> I
 
 def _sum_planned(releases: Iterable[PlannedRelease], admitted: Mapping[tuple[str, str], Pod]) -> tuple[Usage, Usage]:
     """Return the usage of the lasting pods and the claims, and that of the largest Job."""
-    lasting, job = Usage(), Usage()
+    lasting = Usage()
+    job = Usage()
     for release in releases:
         for obj in release.objects:
             if not is_created_now(obj, is_new=release.is_new):
@@ -104,7 +106,8 @@ def _sum_replaced(releases: Sequence[PlannedRelease], pods: Iterable[Pod], claim
 
 def measure_pod(spec: PodSpec) -> Usage:
     """Return the usage of a pod: the sum of its containers, or its largest init container if that is more."""
-    usage, largest = Usage(pods=1000), Usage()
+    usage = Usage(pods=1000)
+    largest = Usage()
     for container in spec.containers:
         usage += _measure_container(container)
     for container in spec.init_containers:
@@ -124,7 +127,8 @@ def _measure_container(container: ContainerSpec) -> Usage:
 
 def _measure_claim(claim: KubeObject) -> Usage:
     usage = Usage({"persistentvolumeclaims": 1000, "requests.storage": _to_thousandths(get_size(claim))})
-    if name := claim.spec.text("storageClassName"):
+    name = claim.spec.text("storageClassName")
+    if name:
         usage += Usage({f"{name}.storageclass.storage.k8s.io/{key}": amount for key, amount in usage.items()})
     return usage
 

@@ -96,7 +96,8 @@ def _judge_new_namespaces(proposal: Proposal, cluster: str, releases: Sequence[P
 
 
 def _judge_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    running, names = proposal.running, dict.fromkeys(str(release.step.namespace) for release in releases)
+    running = proposal.running
+    names = dict.fromkeys(str(release.step.namespace) for release in releases)
     missing = tuple(select_each(lambda name: running.namespace(cluster, name).manifest is None, names))
     questions = [DryRunsOf(cluster, name, (name,)) for name in names if name not in missing]
     if missing:
@@ -123,7 +124,8 @@ def _has_own_level(running: Running, cluster: str, namespace: str) -> bool:
 
 def _judge_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
     """The gateway is judged if a release with routes changes, or if the gateway refuses its routes."""
-    network, unsettled_ids = proposal.network, list_unsettled(proposal.decisions)
+    network = proposal.network
+    unsettled_ids = list_unsettled(proposal.decisions)
     own_steps = [step for step in select_releases(proposal.plan.steps) if step.cluster == cluster and step.managed]
     nodes = [step for step in own_steps if exposed_endpoints(step.endpoints)]
     with_routes = list(filter(list_needs, own_steps)) or nodes

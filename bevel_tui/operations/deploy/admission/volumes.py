@@ -99,7 +99,8 @@ def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object 
     if installed is None or planned.claim is None:
         return None
     name = f"claim {step.namespace}/{planned.ref.name}"
-    old_class, new_class = _get_class_name(installed), _get_class_name(planned.template)
+    old_class = _get_class_name(installed)
+    new_class = _get_class_name(planned.template)
     # a restore can give the claim another class, which the preset then follows
     follows_claim = planned.installed is None and new_class in (None, _get_class_name(planned.claim))
     if CLUSTER_CLASS in step.patches and old_class != new_class and not follows_claim:
@@ -121,7 +122,8 @@ def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> t
     if not planned.must_grow or planned.claim is None:
         return None
     name = _get_class_name(planned.claim) or ""
-    class_ref, is_chart_class = ObjectRef("storage.k8s.io/v1", "StorageClass", name), False
+    class_ref = ObjectRef("storage.k8s.io/v1", "StorageClass", name)
+    is_chart_class = False
     with suppress(Forbidden):
         is_chart_class = bool(name) and is_fixed_chart_class(running.get(cluster, class_ref) or {})
     ref, patch = (class_ref, ALLOW_EXPANSION) if is_chart_class else (planned.ref, planned.size_patch)

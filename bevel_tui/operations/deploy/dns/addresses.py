@@ -49,7 +49,8 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
         name = fact.cluster or here
         if name in ctx.clusters:
             return await find_address(fact, name, ctx.clusters[name].client, ctx.plan)
-        if (received := ctx.tools.inbox.received.address(replace(fact, cluster=name))) is not None:
+        received = ctx.tools.inbox.received.address(replace(fact, cluster=name))
+        if received is not None:
             return received
         message = f"this run needs the address of cluster {name}, but cannot read it"
         raise BevelError(Code.STEP_FAILED, message, remedy=_REMEDY)
@@ -60,11 +61,13 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
 async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, plan: Plan) -> str:
     """Return the IPv4 address that a fact refers to. Raises BevelError(STEP_FAILED), and ApiError."""
     if fact.what == "node-address":
-        if node_ips := await node_addresses(client):
+        node_ips = await node_addresses(client)
+        if node_ips:
             return node_ips[0]
         raise BevelError(Code.STEP_FAILED, f"no node in cluster {cluster} has an IPv4 address", remedy=_REMEDY)
     gateway_addresses = await read_gateway_addresses(client, find_gateway(plan.steps, cluster))
-    if ipv4_addresses := choose_addresses([address for address in gateway_addresses if is_ipv4(address)]):
+    ipv4_addresses = choose_addresses([address for address in gateway_addresses if is_ipv4(address)])
+    if ipv4_addresses:
         return ipv4_addresses[0]
     problem = f"has only {', '.join(gateway_addresses)}" if gateway_addresses else "has none"
     raise BevelError(
@@ -98,7 +101,9 @@ async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient,
     current: dict[ClusterFact | None, str | None] = {}
     located_endpoints = []
     for endpoint in endpoints:
-        recorded, fact, written = endpoint.recorded, endpoint.address, None
+        recorded = endpoint.recorded
+        fact = endpoint.address
+        written = None
         if recorded is not None:
             if recorded.ref not in objects:
                 objects[recorded.ref] = KubeObject(await client.get(recorded.ref))

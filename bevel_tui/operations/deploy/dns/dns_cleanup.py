@@ -80,7 +80,8 @@ async def _remove_by_external_dns(
     run: Run, step: DnsStep, ref: ObjectRef | None, gateway_addresses: tuple[str, ...], cancel: Cancellation
 ) -> Result:
     """Remove the names from the Service, and wait until external-dns has deleted the records. Report remaining records."""
-    access, reach = run.clusters[step.cluster], run.backends.reach(run.network, run.options)
+    access = run.clusters[step.cluster]
+    reach = run.backends.reach(run.network, run.options)
     has_changed, obstacle = await _remove_names(access, step, ref)
     loop = asyncio.get_running_loop()
     began = loop.time()

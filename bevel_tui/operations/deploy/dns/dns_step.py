@@ -48,7 +48,8 @@ AGAIN = 5.0
 #: seconds until names that contain an address must resolve; there is no record that somebody could still create
 ADDRESS_NAMES_PATIENCE = 60.0
 #: seconds between two examinations of external-dns while the records are missing, at first and at most
-FIRST_PAUSE, LONGEST_PAUSE = 2.0, 20.0
+FIRST_PAUSE = 2.0
+LONGEST_PAUSE = 20.0
 #: request ids and local ports, which differ each time that an error recurs
 _NUMBERED_WORD = re.compile(r"\S*\d\S*")
 #: seconds between two trials of the new gateway
@@ -106,7 +107,8 @@ class _RecordWait:
     """The wait for a domain's records. It reports the answers of the name servers, and what hinders external-dns."""
 
     def __init__(self, ctx: RunContext, step: DnsStep) -> None:
-        self._ctx, self._step = ctx, step
+        self._ctx = ctx
+        self._step = step
         #: the reasons that were reported last; empty if the records existed at once
         self.waiting_for: tuple[str, ...] = ()
         self._remedy = ""
@@ -121,7 +123,8 @@ class _RecordWait:
 
     async def _refresh_addresses(self, addresses: tuple[str, ...]) -> bool:
         """Read the gateway again, and return whether its addresses have changed. ServiceLB adds one node at a time."""
-        ctx, step = self._ctx, self._step
+        ctx = self._ctx
+        step = self._step
         current = addresses
         with contextlib.suppress(ApiError):
             current = await read_gateway_addresses(ctx.access(step).client, get_gateway_of(ctx.plan.steps, step))
@@ -156,7 +159,8 @@ class _RecordWait:
         return Result("timed-out", problem=Problem(cause, self._remedy))
 
     def _report_records(self, state: GateState) -> None:
-        ctx, step = self._ctx, self._step
+        ctx = self._ctx
+        step = self._step
         ctx.emit(
             DnsWaiting(
                 step=step.id,
@@ -178,7 +182,8 @@ class _RecordWait:
         return advise_nat(gateway, self._ctx.progress.gateway_addresses.get(gateway.id, ()), state.elsewhere)
 
     async def _report_obstacle(self, state: GateState) -> None:
-        ctx, step = self._ctx, self._step
+        ctx = self._ctx
+        step = self._step
         obstacle = await find_dns_obstacle(ctx.tools.reach, ctx.access(step), ctx.plan, step)
         self._remedy = (obstacle and obstacle.remedy) or self._advise_nat(state)
         if obstacle is None and self._remedy and self._remedy not in self._warnings:
@@ -218,7 +223,8 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
 async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result:
     """Check that the names contain the gateway's present address, and that they resolve."""
     gateway = get_gateway_of(ctx.plan.steps, step).service
-    address, service = str(address_names.read_address(step.domain)), f"{gateway.namespace}/{gateway.name}"
+    address = str(address_names.read_address(step.domain))
+    service = f"{gateway.namespace}/{gateway.name}"
     if address not in addresses and all(map(is_ip, addresses)):
         cause = (
             f"The host names for cluster {step.cluster} contain {address}, but its gateway now has the "
@@ -315,7 +321,8 @@ async def _find_former_gateway(ctx: RunContext, step: DnsStep) -> AddressStep | 
     if not platform(ctx.network.platform.type).has_own_routes(ctx.network.gateway.type):
         return None
     former_steps = {each.id: each for each in ctx.proposal.former_steps}
-    names, former = former_steps.get(step.id), former_steps.get(step.address_step)
+    names = former_steps.get(step.id)
+    former = former_steps.get(step.address_step)
     if not isinstance(names, DnsStep) or names.domain != step.domain or not isinstance(former, AddressStep):
         return None
     if former.service == get_gateway_of(ctx.plan.steps, step).service:
@@ -325,7 +332,8 @@ async def _find_former_gateway(ctx: RunContext, step: DnsStep) -> AddressStep | 
 
 async def _wait_for_new_gateway(ctx: RunContext, step: DnsStep, former: AddressStep) -> Result | None:
     """Return None when the running nodes answer through the new gateway, or else the result of a stop. Raises ApiError."""
-    access, addresses = ctx.access(step), ctx.progress.gateway_addresses[step.address_step]
+    access = ctx.access(step)
+    addresses = ctx.progress.gateway_addresses[step.address_step]
     endpoints = _list_served_endpoints(ctx, step.cluster)
     former_addresses = await read_gateway_addresses(access.client, former)
     silent = await ctx.tools.reach.try_gateway(access, endpoints, former_addresses)

@@ -161,7 +161,8 @@ async def check_external_dns(
         return report(status="ok", summary="the sandbox acts as external-dns")
     name = f"{gateway.annotated_service.namespace}/{gateway.annotated_service.name}"
     service = await read_gateway_service(access.client.get, gateway) or {}
-    addresses, metadata = balancer_addresses(service), service.get("metadata")
+    addresses = balancer_addresses(service)
+    metadata = service.get("metadata")
     lookup = await resolver.lookup(f"{PROBE_LABEL}.{domain}")
     is_private_zone = _is_private_zone(lookup, addresses)
     facts = ExternalDnsFacts(
@@ -176,7 +177,8 @@ async def check_external_dns(
         context=access.context,
         zone=lookup.zone.name if "." in (lookup.zone.name or "") else None,  # not a top-level domain
     )
-    if controller := external_dns.choose_controller(controllers, domain, name, metadata, is_private=is_private_zone):
+    controller = external_dns.choose_controller(controllers, domain, name, metadata, is_private=is_private_zone)
+    if controller:
         is_working = controller.ready and _has_current_record(lookup, addresses)
         facts = replace(
             facts,

@@ -29,7 +29,8 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
     if step.node_ports:  # the gateway's pods decide which machines respond
         needs = ctx.progress.needs.get(step.id, ())
         await ctx.cancel.unless_stopped(ctx.progress.wait_for_end(needs))
-        if unfinished := ctx.progress.find_unfinished(needs):
+        unfinished = ctx.progress.find_unfinished(needs)
+        if unfinished:
             return Result("cancelled", "stopped") if ctx.cancel.stopping.is_set() else skip_for(unfinished[0])
     service = KubeService(await read_gateway_service(client.get, step))
     if balancer_addresses(service) and not _find_missing_ports(step, service):
@@ -45,14 +46,16 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
     seconds_left = PORT_PATIENCE
     while not ctx.cancel.stopping.is_set():
         # the step starts before the gateway's pods are ready, so it must also end with a gateway that fails
-        if failed_needs := [need for need in ctx.progress.find_unfinished(step.needs) if need in ctx.progress.results]:
+        failed_needs = [need for need in ctx.progress.find_unfinished(step.needs) if need in ctx.progress.results]
+        if failed_needs:
             return skip_for(failed_needs[0])
         if kind in object_cache.errors:
             raise object_cache.errors[kind]
         stamp = object_cache.stamp
         gateway = object_cache.get(kind, step.service.name)
         service = KubeService(convert_to_service(step, gateway))
-        has_address, missing = bool(balancer_addresses(service)), _find_missing_ports(step, service)
+        has_address = bool(balancer_addresses(service))
+        missing = _find_missing_ports(step, service)
         if has_address and not missing:
             await _record_addresses(ctx, step, service)
             return Result("ok")
@@ -120,7 +123,8 @@ def _describe_wait(step: AddressStep, service: KubeService, missing: tuple[int, 
 async def _record_addresses(ctx: RunContext, step: AddressStep, service: KubeService) -> None:
     addresses = ctx.progress.gateway_addresses[step.id] = balancer_addresses(service)
     # the rules of presets do not see the annotations of an existing gateway
-    if text := describe_ended_tls(service.annotations):
+    text = describe_ended_tls(service.annotations)
+    if text:
         ctx.warn(step, f"{step.title}: {text}")
     name = f"{step.service.namespace}/{step.service.name}"
     ctx.emit(AddressKnown(step=step.id, cluster=step.cluster, service=name, addresses=addresses))

@@ -63,7 +63,8 @@ async def make_bundle(
     """
     receiver_names = _check_receivers(network, receivers)
     needed_material = _find_needed_material(network, plan, receiver_names)
-    options, parts = options or RunOptions(), parts or Backends()
+    options = options or RunOptions()
+    parts = parts or Backends()
     async with open_clusters(network, needed_material.clusters, options.kubeconfig, parts.connect) as clusters:
         with explain_api_errors(next(iter(clusters.values())).client):
             reader = _BundleReader(plan, clusters, parts.reach(network, options))
@@ -201,7 +202,8 @@ class _BundleReader:
         """Return all material that is ready. Raises ApiError, and BevelError for private data."""
         material = _ReadyMaterial()
         for step, needs in asked.exports:
-            if (item := await self.item(step, needs)) is not None:
+            item = await self.item(step, needs)
+            if item is not None:
                 material.items.append(item)
             else:
                 material.pending.append(step.id)

@@ -50,7 +50,8 @@ def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str
     Raises BevelError(HANDOFF_REFUSED) with all reasons.
     """
     check_bundle(bundle)
-    if reasons := list(_check_addressing(network, bundle)):
+    reasons = list(_check_addressing(network, bundle))
+    if reasons:
         raise bundle_error("The bundle is not intended for you", *reasons)
     clusters: set[str] = set()
     for check_content in (_check_items, _check_done_steps, _check_addresses):
@@ -98,7 +99,8 @@ def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str
         elif owners_of(network, step).isdisjoint(bundle.senders):
             reasons.append(f"{item.handoff}: {', '.join(bundle.senders)} is not its sender")
         else:
-            if reason := explain_misfit(step, item, declared_private(plan.steps, step)):
+            reason = explain_misfit(step, item, declared_private(plan.steps, step))
+            if reason:
                 reasons.append(f"{item.handoff}: {reason}")
             clusters.update(acting_in(step))
         seen_handoffs.add(item.handoff)
@@ -106,7 +108,8 @@ def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str
 
 
 def _check_done_steps(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
-    by_id, waiting = {step.id: step for step in plan.steps}, awaited_steps(plan.steps)
+    by_id = {step.id: step for step in plan.steps}
+    waiting = awaited_steps(plan.steps)
     clusters: set[str] = set()
     for name in bundle.done:
         if name not in waiting or owners_of(network, by_id[name]).isdisjoint(bundle.senders):
@@ -159,7 +162,8 @@ async def store_bundle(
     was stored.
     """
     fit = check_against_plan(network, plan, bundle, agreed)
-    options, parts = options or RunOptions(), parts or Backends()
+    options = options or RunOptions()
+    parts = parts or Backends()
 
     async def store_in(access: ConnectedCluster) -> bool:
         with explain_api_errors(access.client):

@@ -84,7 +84,8 @@ def explain_api_error(context: str, error: ApiError, remedy: str) -> Result:
     """Return the result of a step that ends with this error. `remedy` applies unless the user must log in again."""
     problem = "rejected the request" if error.status else "is not responding"
     if error.status == 401:
-        problem, remedy = "rejected the credentials", f"{LOG_IN_AGAIN} The next run continues where this one stopped."
+        problem = "rejected the credentials"
+        remedy = f"{LOG_IN_AGAIN} The next run continues where this one stopped."
     cause = f"The cluster in context {context!r} {problem}: {error.message}"
     return Result.failed(cause, remedy if error.login is None else error.login.remedy)
 

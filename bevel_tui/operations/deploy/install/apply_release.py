@@ -75,7 +75,8 @@ async def _apply_once(
     ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, hook_timeout: int
 ) -> Result | Decision | None:
     """Run Helm once. Return the decision for another attempt if Helm succeeds but cannot record that."""
-    repair, located = decision.repair, decision.located
+    repair = decision.repair
+    located = decision.located
     if repair is None or repair.verb is None or located is None:
         return Result.failed(f"bevel-tui cannot continue with release {step.release}: {decision.cause}")
     _report_repair(ctx, step, repair, decision.cause)

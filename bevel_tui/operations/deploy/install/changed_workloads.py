@@ -55,7 +55,8 @@ async def take_back(
         await _refuse_older(client, pair, by_hand=True)
     notices = []
     for ref, deployed, _ in planned:
-        if managers := await _release_fields(client, ref, deployed, with_additions=False):
+        managers = await _release_fields(client, ref, deployed, with_additions=False)
+        if managers:
             notices.append(
                 f"{ref.kind} {ref.name} was changed with {', '.join(managers)}. bevel-tui is reapplying its release."
             )
@@ -99,7 +100,8 @@ async def _release_fields(
             break
         try:
             changes = [change for change in compare_object(deployed, live) if with_additions or change.old is not None]
-            if undo := list_undo_operations(changes):
+            undo = list_undo_operations(changes)
+            if undo:
                 live = await client.patch(ref, undo, kind="json")
             return await _drop_claims(client, live, deployed)
         except ApiError as error:
@@ -128,12 +130,14 @@ async def _drop_claims(client: ClusterClient, live: MutableObject, deployed: Obj
 
 
 async def _refuse_older(client: ClusterClient, pair: _Pair, *, by_hand: bool) -> None:
-    ref, live = pair.ref, Workload(pair.live)
+    ref = pair.ref
+    live = Workload(pair.live)
     if live.kind not in KINDS:
         return
     live_images = {container.name: container.image for container in live.pod_spec.all_containers}
     for planned in Workload(pair.deployed).pod_spec.all_containers:
-        live_image, planned_image = live_images.get(planned.name, ""), planned.image
+        live_image = live_images.get(planned.name, "")
+        planned_image = planned.image
         if not is_newer(live_image, planned_image) or not await _has_run(client, ref, live, live_image):
             continue
         reason = "The newer version may have converted the node's data to a format that the older version cannot read."
@@ -165,7 +169,8 @@ async def _has_run(client: ClusterClient, ref: ObjectRef, live: Workload, image:
 
 def is_newer(image: str, other: str) -> bool:
     """Whether an image has a higher version than another one of the same repository. False if this is unknown."""
-    first_match, second_match = _VERSION.match(image), _VERSION.match(other)
+    first_match = _VERSION.match(image)
+    second_match = _VERSION.match(other)
     if first_match is None or second_match is None:
         return False
     shorter, longer = sorted(

@@ -101,8 +101,10 @@ def immutable_changes(
     changes = {}
     for name in names:
         if name in installed and name in wanted:
-            old, new = installed[name].spec, wanted[name].spec
-            if fields := [field for field in _FIXED_SET if old.get(field) != new.get(field)]:
+            old = installed[name].spec
+            new = wanted[name].spec
+            fields = [field for field in _FIXED_SET if old.get(field) != new.get(field)]
+            if fields:
                 changes[name] = "; ".join(_describe_change(field, old.get(field), new.get(field)) for field in fields)
     return changes
 
@@ -139,7 +141,8 @@ def jobs_to_delete(
     The objects of the installed release are compared with those of the new one, because the live object also has fields
     that the API server added. A completed Job without changes stays.
     """
-    installed, wanted = _read_fixed_fields(old_objects), _read_fixed_fields(new_objects)
+    installed = _read_fixed_fields(old_objects)
+    wanted = _read_fixed_fields(new_objects)
     reasons = {}
     for job in live:
         if job.condition("Failed").is_true:
@@ -159,7 +162,8 @@ def refuse_immutable_changes(
     step: ReleaseStep, context: str, names: list[str], old_objects: Iterable[Object], new_objects: Iterable[Object]
 ) -> None:
     """Raise BevelError(FIXED_FIELD). Helm would fail later, after changing other objects."""
-    installed, wanted = _select_kind("StatefulSet", old_objects), _select_kind("StatefulSet", new_objects)
+    installed = _select_kind("StatefulSet", old_objects)
+    wanted = _select_kind("StatefulSet", new_objects)
     for name, change in immutable_changes(names, installed, wanted).items():
         raise BevelError(
             Code.FIXED_FIELD,

@@ -63,10 +63,12 @@ class EarlierFailures:
     async def restart(self) -> None:
         """Delete or create again what Kubernetes would not try again, or only later. Raises ApiError and BevelError."""
         await self._delete_stuck_pods()
-        backed_off, self._backed_off = self._backed_off, frozenset()
+        backed_off = self._backed_off
+        self._backed_off = frozenset()
         if backed_off:
             await self._end_back_off(backed_off)
-        failed_jobs, self._failed_jobs = self._failed_jobs, frozenset()
+        failed_jobs = self._failed_jobs
+        self._failed_jobs = frozenset()
         if failed_jobs:
             await self._recreate_jobs(failed_jobs)
 
@@ -83,7 +85,9 @@ class EarlierFailures:
                     await self._delete_stuck_pod(pod, ref.name)
 
     async def _delete_stuck_pod(self, pod: Pod, stateful_set: str) -> None:
-        name, namespace, access = pod.name, self.objects.step.namespace, self.objects.access
+        name = pod.name
+        namespace = self.objects.step.namespace
+        access = self.objects.access
         try:
             is_deleted = await access.client.delete(ObjectRef("v1", "Pod", name, namespace), uid=pod.uid)
         except ApiError as error:
@@ -105,7 +109,8 @@ class EarlierFailures:
 
     async def _end_back_off(self, backed_off: frozenset[str]) -> None:
         """Delete these pods if they still wait for their next attempt. The new pods start without a delay."""
-        snapshot, own_workloads = self.objects.take_snapshot(), self.objects.own_workloads(hooks=False)
+        snapshot = self.objects.take_snapshot()
+        own_workloads = self.objects.own_workloads(hooks=False)
         for pod in snapshot.of("Pod"):
             workload = find_workload(snapshot, pod, "Pod")
             if pod.uid not in backed_off - self._deleted or workload not in own_workloads or not is_backing_off(pod):

@@ -40,7 +40,8 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
         ctx.handoffs.files[step.target_step, step.target_file] = material.content
         _report_handoff(ctx, step, material, f"{step.target_step}:{step.target_file}", origin)
         return Result("ok")
-    if (target := step.target_object) is None:
+    target = step.target_object
+    if target is None:
         return Result.failed(f"{step.id} names no target")
     if not await _write_target(ctx, step, target, material):
         return Result("unchanged")
@@ -127,9 +128,12 @@ def _find_in_log(step: HandoffStep, log: ContainerLog, lines: tuple[str, ...]) -
 
 async def _from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tuple[Material, str]:
     """Return the value that a container wrote into its log. It is checked for private data like all other material."""
-    access, namespace, pod = ctx.access(step), str(step.source.namespace), step.source.name
+    access = ctx.access(step)
+    namespace = str(step.source.namespace)
+    pod = step.source.name
     lines = await access.client.logs(namespace, pod, log.container, tail=_LOG_LINES)
-    if (source := _find_in_log(step, log, lines)) is None:
+    source = _find_in_log(step, log, lines)
+    if source is None:
         raise BevelError(
             Code.STEP_FAILED,
             f"Container {log.container} of pod {namespace}/{pod} has not written the value that {step.id} must copy"

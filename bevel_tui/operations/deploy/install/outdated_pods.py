@@ -26,7 +26,8 @@ def find_stuck_pods(stateful_set: KubeObject, pods: Iterable[Pod]) -> tuple[Pod,
 
     Empty while the controller has not observed the newest template, and if the controller replaces the pods itself.
     """
-    spec, update = stateful_set.spec, _newest_revision(stateful_set)
+    spec = stateful_set.spec
+    update = _newest_revision(stateful_set)
     is_parallel = spec.text("podManagementPolicy") == "Parallel"
     if update is None or (is_parallel and spec.text("updateStrategy", "type") != "OnDelete"):
         return ()

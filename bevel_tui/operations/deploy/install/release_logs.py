@@ -69,7 +69,8 @@ class ReleaseLogs:
         deleted. Running ones are read while a user watches the step.
         """
         await self._follow_running(snapshot)
-        ctx, cluster = self.objects.ctx, self.objects.step.cluster
+        ctx = self.objects.ctx
+        cluster = self.objects.step.cluster
         ended_containers = self._find_ended_containers(snapshot)
         for container in ended_containers:
             source = f"{container.pod.namespace}/{container.pod.name}/{container.name}"
@@ -95,7 +96,8 @@ class ReleaseLogs:
             workload = find_workload(snapshot, pod, "Pod")
             is_own_job = workload in own_workloads and workload.kind == "Job" and pod.uid not in self.objects.history
             for status in pod.all_statuses:
-                end, key = status.terminated or status.last_terminated, (pod.uid, status.name, status.restarts)
+                end = status.terminated or status.last_terminated
+                key = (pod.uid, status.name, status.restarts)
                 # a program that was ended together with its pod does not explain the failure
                 failed = end.exit_code != 0 and not pod.is_being_deleted
                 matters = is_own_job or (failed and workload in watched_workloads)
@@ -107,7 +109,9 @@ class ReleaseLogs:
 
     async def _follow_running(self, snapshot: ClusterSnapshot) -> None:
         """Report the output of running containers while a user watches this step, and what a long Job waits for."""
-        step, control, now = self.objects.step, self.objects.ctx.control, asyncio.get_running_loop().time()
+        step = self.objects.step
+        control = self.objects.ctx.control
+        now = asyncio.get_running_loop().time()
         is_watched = control is not None and control.watched == step.id
         if not (is_watched or step.waits_up_to) or now - self._followed_at < _READ_EVERY:
             return

@@ -50,7 +50,8 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
     decision = _decide_with_files(ctx, step, ctx.decisions[step.id])
     if decision.action == "refuse":
         return _refusal_result(ctx, step, decision)
-    if ledger_result := await take_ledger(ctx, step) or await resume_ledger(ctx, step):
+    ledger_result = await take_ledger(ctx, step) or await resume_ledger(ctx, step)
+    if ledger_result:
         return ledger_result
     step = decision.form or decision.uncorrected or step
     waiting = ReleaseWait.of(ctx, step)
@@ -85,7 +86,8 @@ async def _install(
     """Let Helm install, upgrade or repair the release. Return None if it succeeds, else the result of the step."""
     if not await wait_for_names(ctx, step):
         return Result("cancelled", "stopped while waiting for names to resolve inside the cluster")
-    if (unfinished := await wait_for_turn(ctx, step)) is not None:
+    unfinished = await wait_for_turn(ctx, step)
+    if unfinished is not None:
         return unfinished
     hook_timeout = _choose_hook_timeout(deadline, extendable=ctx.control is not None)
     ctx.progress.changed.add(step.id)
@@ -94,7 +96,8 @@ async def _install(
         ctx.progress.created.add(step.id)
         if await ctx.evaluate(lambda now: now.running.has_data(step)):
             ctx.progress.inherited.add(step.id)
-    access, changes = ctx.access(step), []
+    access = ctx.access(step)
+    changes = []
     if decision.repair is not None and decision.repair.uninstall:
         steps = [other for other in ctx.plan.steps if other.cluster == step.cluster]
         changes.append(await ctx.evaluate(lambda now: gateway_users.describe_reinstallation(now.running, step, steps)))
@@ -131,7 +134,8 @@ async def _wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseW
     sets = list_consensus_sets(step) or list_rendered(step, "StatefulSet")
     node = NodePods.of_release(ctx.access(step), ctx.network, step, sets)
     loop = asyncio.get_running_loop()
-    began, is_reported = loop.time(), False
+    began = loop.time()
+    is_reported = False
     while is_voter or find_endorser(step.chart) is not None:
         # the step itself does not wait for these; they are read first, so that the list has their new pods
         unready = await ctx.evaluate(lambda now: _list_unready_pods(now.running, step, sets))
@@ -143,7 +147,8 @@ async def _wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseW
             is_reported = True
         if await ctx.cancel.pause(_AGAIN):
             return STOPPED_WAIT
-        if unfinished := await waiting.until():
+        unfinished = await waiting.until()
+        if unfinished:
             return unfinished
     if ctx.schedule.stops is not None:
         ctx.schedule.stops.note_return(step.id)

@@ -32,7 +32,8 @@ async def restart_other_nodes(ctx: RunContext, nodes: ForgetfulNodes, step: Rele
         if ctx.schedule.is_leader_reset:
             return None
         names = ", ".join(node.release for node in nodes.returning)
-        if foreign_names := [node.release for node in nodes.others if not node.managed]:
+        foreign_names = [node.release for node in nodes.others if not node.managed]
+        if foreign_names:
             text = (
                 f"{names} lost blocks that the leader expects. Ask the other operators to restart "
                 f"{', '.join(foreign_names)}, one at a time, if {names} stops with an error."

@@ -46,7 +46,8 @@ async def wait_for_namespaces(run: Run, steps: Iterable[NamespaceStep]) -> None:
 
 
 async def _wait_for_namespace(run: Run, step: NamespaceStep) -> None:
-    client, ref = run.clusters[step.cluster].client, ObjectRef("v1", "Namespace", str(step.namespace))
+    client = run.clusters[step.cluster].client
+    ref = ObjectRef("v1", "Namespace", str(step.namespace))
     text = f"Namespace {step.namespace} is still being deleted. The run will start when the deletion is complete."
     run.emit(Notice(cluster=step.cluster, step=step.id, text=text))
     with contextlib.suppress(ApiError):  # a user who may not watch namespaces does not wait for them

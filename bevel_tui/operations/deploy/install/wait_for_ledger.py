@@ -21,7 +21,8 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
 #: seconds between two requests for the newest blocks, and between two reads of a repeated Job
-_AGAIN, _JOB_AGAIN = 2.0, 1.0
+_AGAIN = 2.0
+_JOB_AGAIN = 1.0
 
 
 async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
@@ -40,7 +41,8 @@ async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
 
 async def _wait_for_blocks(ctx: RunContext, step: ReleaseStep) -> Result | None:
     """Wait until the earlier validators have reached the ledger's height. Each new block extends the wait."""
-    earlier, height = ctx.proposal.returning.after[step.id], ctx.proposal.returning.height
+    earlier = ctx.proposal.returning.after[step.id]
+    height = ctx.proposal.returning.height
     question = NewestBlocks(tuple(validator.id for validator in earlier), ctx.network, ctx.plan.steps)
     loop = asyncio.get_running_loop()
     began = loop.time()

@@ -97,7 +97,8 @@ class ReleaseWait:
             stamps = await self._refresh_watches(began)
             await self.earlier_failures.restart()
             is_ready = self._update_states()
-            if problem := await self._find_problem(helm=False):
+            problem = await self._find_problem(helm=False)
+            if problem:
                 return Result.failed(problem.cause, problem.remedy)
             missing_products = self.objects.find_missing_products()
             if is_ready and not missing_products:
@@ -106,7 +107,8 @@ class ReleaseWait:
                 return STOPPED_WAIT
             jobs = [job for ref in self.objects.targets if ref.kind == "Job" and (job := self.objects.find(ref))]
             await self.job_reruns.rerun_if_due(jobs, missing_products, asyncio.get_running_loop().time())
-            if problem := self._find_missing_result(is_ready, missing_products):
+            problem = self._find_missing_result(is_ready, missing_products)
+            if problem:
                 self.ctx.emit(FindingRaised(step=self.step.id, finding=problem))
                 return Result.failed(problem.cause, problem.remedy)
             await self._wait_for_change(stamps, self.ctx.cancel.stopping)
@@ -330,7 +332,8 @@ class JobReruns:
             return
         self._since = None
         self.times += 1
-        step, lacking = self.step, ", ".join(f"{ref.kind} {ref.name}" for ref in missing)
+        step = self.step
+        lacking = ", ".join(f"{ref.kind} {ref.name}" for ref in missing)
         for job in jobs:
             text = f"Job {step.namespace}/{job.name} is complete, but has not created {lacking}."
             self.ctx.warn(step, f"{text} bevel-tui is running the Job again ({self.times} of {len(_RERUN_AFTER)}).")

@@ -78,7 +78,8 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
 
     async def ready(endpoint: Endpoint | None) -> None:
         awaited_releases = needs if endpoint is None else [each.id for each in releases if _serves(each, endpoint)]
-        if missing := ctx.progress.find_unfinished(awaited_releases):
+        missing = ctx.progress.find_unfinished(awaited_releases)
+        if missing:
             waiting_for = tuple(f"{name} to finish" for name in missing)
             ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
             await ctx.progress.wait_for_success(awaited_releases)
@@ -130,7 +131,8 @@ async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     """
     from bevel_tui.diagnosis.diagnose import diagnose_objects  # a run whose checks pass needs no rules
 
-    own, access = _list_checked_objects(ctx, step), ctx.access(step)
+    own = _list_checked_objects(ctx, step)
+    access = ctx.access(step)
     namespaces = sorted({namespace for namespace, _, _ in own})
     object_caches = [ctx.tools.watcher.object_cache(step.cluster, access.client, namespace) for namespace in namespaces]
     await gather_or_stop(*(object_cache.follow(("Pod", "ReplicaSet", "Event")) for object_cache in object_caches))
@@ -189,7 +191,9 @@ async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: Chec
 
 
 async def _check_from_here(asking: CheckSettings, access: ConnectedCluster, step: CheckStep, tell: _Tell) -> None:
-    rounds, reach, gateway = asking.rounds, asking.reach, find_gateway_step(asking.plan, step.cluster)
+    rounds = asking.rounds
+    reach = asking.reach
+    gateway = find_gateway_step(asking.plan, step.cluster)
     rounds.forget(step.cluster)
     rounds.endpoints[step.cluster] = step.endpoints
     async for result in reach.check(access, step, gateway, asking.retry, settled=asking.together, ready=asking.ready):

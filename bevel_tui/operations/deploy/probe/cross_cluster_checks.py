@@ -57,7 +57,8 @@ def final_check_steps(steps: Iterable[Step]) -> tuple[CheckStep, ...]:
 
 def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgress:
     """Return the final checks after `steps`, with those that earlier runs have not made."""
-    final_steps, running = final_check_steps(steps), proposal.running
+    final_steps = final_check_steps(steps)
+    running = proposal.running
     marks = running.pending_checks if final_steps else {}
     is_first = not running.has_inventory and all(each.state == "new" for each in proposal.network.organizations)
     common_checks = platform(proposal.network.platform.type).checks().common
@@ -138,7 +139,10 @@ class _FinalCheck:
     """The checks of one cluster that need the whole network. The steps of all clusters wait for each other between the rounds."""
 
     def __init__(self, ctx: RunContext, step: CheckStep) -> None:
-        self._ctx, self._step, self._rounds, self._reach = ctx, step, ctx.checks.results, ctx.tools.reach
+        self._ctx = ctx
+        self._step = step
+        self._rounds = ctx.checks.results
+        self._reach = ctx.tools.reach
         self._is_from_inside = _should_check_inside(ctx)
         self._sends_transaction = ctx.checks.needs_transaction and self._rounds.first(step.cluster)
         self._results: dict[tuple[str, str, str, str], CheckResult] = {}
@@ -154,7 +158,10 @@ class _FinalCheck:
             await stop_tasks(self._early_transaction, self._early_pod)
 
     async def _run_rounds(self) -> Result:
-        ctx, step, rounds, loop = self._ctx, self._step, self._rounds, asyncio.get_running_loop()
+        ctx = self._ctx
+        step = self._step
+        rounds = self._rounds
+        loop = asyncio.get_running_loop()
         if rounds.well:
             self._start_early()
         if not _has_final_answers(ctx):
@@ -214,7 +221,8 @@ async def _judge_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
     total = ctx.checks.results.proof(step.cluster, ctx.plan.network_name)
     if total is None:
         return None
-    results, retry = [*ctx.checks.results.list_results(), total], choose_retry_time(ctx.network)
+    results = [*ctx.checks.results.list_results(), total]
+    retry = choose_retry_time(ctx.network)
     line = await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
     if line.status == "failed" and (cause := await find_first_cause(ctx.proposal, ctx.clusters, results)):
         ctx.emit(FindingRaised(step=step.id, finding=cause))

@@ -56,7 +56,8 @@ async def check_objects(network: Network, access: ConnectedCluster) -> AsyncIter
 
 def _describe_gap(kinds: Iterable[str], objects: NamespaceObjects) -> str:
     """Why the objects may not show all weaknesses. Empty if they do."""
-    if unread_kinds := sorted(set(kinds) - objects.by_kind.keys()):
+    unread_kinds = sorted(set(kinds) - objects.by_kind.keys())
+    if unread_kinds:
         return f"you may not list {', '.join(unread_kinds)}"
     return "" if objects.workloads else "it has no nodes"
 

@@ -76,7 +76,8 @@ async def restart_validators(
     ctx: RunContext, step: Step, validators: Sequence[ReleaseStep], has_blocks: Callable[[], Awaitable[bool]]
 ) -> None:
     """Delete the pods of all validators and wait for a block. If other operators have some, only warn. Raises ApiError."""
-    if foreign_names := [node.release for node in validators if not node.managed]:
+    foreign_names = [node.release for node in validators if not node.managed]
+    if foreign_names:
         text = f"The ledger makes no blocks. If that lasts, ask all operators to restart their validators together: {', '.join(foreign_names)}."
         ctx.emit(Notice(level="warning", step=step.id, cluster=step.cluster, text=text))
     elif not ctx.cancel.stopping.is_set():

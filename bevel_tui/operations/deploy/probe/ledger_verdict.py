@@ -50,7 +50,8 @@ async def judge_ledger(
     `holds_lease`: the caller is the run that changes the network.
     """
     loop = asyncio.get_running_loop()
-    deadline, attempts = loop.time() + retry, 0
+    deadline = loop.time() + retry
+    attempts = 0
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
     # the other operators may deploy later
     is_shared = holds_lease and not all(organization.managed for organization in proposal.network.organizations)
@@ -101,7 +102,9 @@ async def _read_snapshot(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult], *, holds_lease: bool
 ) -> Snapshot:
     clients = _list_clients(clusters)
-    network, plan, past = proposal.network, proposal.plan, proposal.new_state or proposal.former_state
+    network = proposal.network
+    plan = proposal.plan
+    past = proposal.new_state or proposal.former_state
     facts = describe_network(network, dump(network), plan, past)
     reads = (_read_cluster(facts, access, holds_lease=holds_lease) for access in clusters.values())
     snapshot = Snapshot(time.time(), await gather_or_stop(*reads), (facts,), tuple(results))

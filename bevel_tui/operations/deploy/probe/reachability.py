@@ -88,7 +88,8 @@ class _PodTest:
         }
         self._own = rounds.endpoints.get(cluster, ())
         self._other_nodes = sum(endpoint.health is not None for endpoint in chain(*rounds.endpoints.values())) - 1
-        self._health, self._probes = checks.health, checks.pod_probes(network)
+        self._health = checks.health
+        self._probes = checks.pod_probes(network)
 
     def list_questions(self) -> list[HostQuestion]:
         about_health = self._health.questions(self._own) if self._health else ()
@@ -141,8 +142,10 @@ class LiveReachability:
         from bevel_tui.reachability.dns.wait import PATIENCE, gate
         from bevel_tui.reachability.dns.zone_changes import read_changes
 
-        simulated, resolver = access.simulation is not None, self._choose_resolver(access)
-        is_single_attempt, pods = patience == 0, None
+        simulated = access.simulation is not None
+        resolver = self._choose_resolver(access)
+        is_single_attempt = patience == 0
+        pods = None
         self._is_deploying |= not is_single_attempt
         if not is_single_attempt and not read_address(step.domain):
             pods = self._prepare_pods(access, step.hosts, addresses, in_background=True)
@@ -174,7 +177,8 @@ class LiveReachability:
         self, access: ConnectedCluster, hosts: Iterable[str], addresses: Sequence[str], *, in_background: bool = False
     ) -> PodNames | None:
         """The cluster's own view of names, if this run may start pods. Simulated pods have the same name server as this machine."""
-        place, vantage = place_in(self._network, access.name), self._options.vantage
+        place = place_in(self._network, access.name)
+        vantage = self._options.vantage
         may_start = vantage != "here" and (vantage is not None or self._is_deploying)
         if place is None or access.simulation is not None or not may_start:
             return None
@@ -283,7 +287,8 @@ class LiveReachability:
         """Run all checks of a cluster's endpoints, and repeat failed ones for `retry` seconds. Raises ApiError."""
         questions = self._checks.nodes(self._network, settled, False)
         probes = self._checks.probes if settled else {**self._checks.probes, **self._checks.preliminary_probes}
-        fails, exposures = self._options.fail_on_exposure, self._checks.exposure_probes
+        fails = self._options.fail_on_exposure
+        exposures = self._checks.exposure_probes
         async for result in self._check_endpoints(access, step, gateway, retry, questions, probes, ready, exposures):
             yield exposure.add_remedy(self._network, result, fails=fails)
         if ready is not None:
@@ -431,7 +436,8 @@ class LiveReachability:
         repeated_probes = self._checks.asked_again(self._network)
         nodes = tuple(endpoint for endpoint in step.endpoints if endpoint.probe in repeated_probes)
         if nodes:
-            step, questions = replace(step, endpoints=nodes), self._checks.nodes(self._network, True, True)
+            step = replace(step, endpoints=nodes)
+            questions = self._checks.nodes(self._network, True, True)
             async for result in self._check_endpoints(access, step, gateway, retry, questions, self._checks.probes):
                 if result.id == "protocol" or result.id.startswith("ledger-"):
                     yield result
@@ -447,7 +453,8 @@ class LiveReachability:
         rounds.reports[access.name] = report
         rounds.inside.leave(step)
         await rounds.inside.wait()
-        if (health := self._checks.health) is not None:
+        health = self._checks.health
+        if health is not None:
             for result in health.compare(rounds.reports.values(), rounds.endpoints, report.cluster, rounds.results):
                 yield result
         for result in cluster_paths.judge(list(rounds.reports.values()), test.paths, test.earlier, only=report.cluster):
@@ -455,7 +462,8 @@ class LiveReachability:
 
     async def _repeat_probe(self, access: ConnectedCluster, test: _PodTest, retry: float) -> PodReport:
         loop = asyncio.get_running_loop()
-        deadline, is_repeated = loop.time() + retry, False
+        deadline = loop.time() + retry
+        is_repeated = False
         while True:
             report = await self._run_probe(access, test.list_questions())
             is_last = not test.may_heal(report) or loop.time() + _AGAIN > deadline

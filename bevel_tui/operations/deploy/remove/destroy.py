@@ -114,7 +114,8 @@ class Removal:
         """Remove the steps of `order`, each after its `needs`. The run must know these steps."""
         needs = put_needs_first({step.id: needs[step.id] for step in order})
         self.run.progress.needs.update(needs)
-        options, tasks = self.run.options, []
+        options = self.run.options
+        tasks = []
         for step in (self.run.progress.steps[step_id] for step_id in needs):
             slots = ("helm", f"helm/{step.cluster}") if isinstance(step, ReleaseStep) else ()
             tasks.append(Task(step.id, needs[step.id], slots, options.budget(step.kind)))
@@ -166,7 +167,8 @@ class Removal:
 
     async def _remove_release(self, step: ReleaseStep, access: ConnectedCluster) -> Result:
         records = self.found.get(locate_release(step), ())
-        if staying := await self._find_reason_to_stay(step, records):
+        staying = await self._find_reason_to_stay(step, records)
+        if staying:
             self._staying.add((step.cluster, str(step.namespace)))
             return staying
         purge = self.permit.allows("delete", step.id)

@@ -82,7 +82,8 @@ async def _restore_inventory(
     ctx: RunContext, cluster: str, data: Mapping[str, str] | None, permit: Permit, kept: Mapping[str, str]
 ) -> None:
     """Restore the previous inventory, or delete it if there was none. A network that was stopped gets `kept` back."""
-    client, network = ctx.clusters[cluster].client, ctx.plan.network_name
+    client = ctx.clusters[cluster].client
+    network = ctx.plan.network_name
     with contextlib.suppress(ApiError, BevelError):
         if data is not None:
             await inventory.write(client, {**inventory.document(network, "", "", cluster), "data": dict(data)})

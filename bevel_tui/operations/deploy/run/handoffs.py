@@ -50,7 +50,8 @@ class Rounds:
 def _list_awaited_bundles(steps: tuple[Step, ...]) -> dict[str, frozenset[str]]:
     """Return for each step the steps that wait for a bundle before it can end."""
     imports = {step.id for step in steps if isinstance(step, HandoffStep) and step.crossing == "import"}
-    waits, needs = imports.union(awaited_steps(steps)), run_needs(steps)
+    waits = imports.union(awaited_steps(steps))
+    needs = run_needs(steps)
     awaited: dict[str, frozenset[str]] = {}
     for step in steps:
         awaited[step.id] = frozenset(waits & {step.id}).union(*(awaited[need] for need in needs[step.id]))

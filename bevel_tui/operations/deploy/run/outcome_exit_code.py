@@ -41,7 +41,8 @@ def measure_critical_path(progress: Progress) -> float:
 
     If a step only waited for a part of another step, the time until that part counts.
     """
-    results, parts = progress.results, progress.partial_needs
+    results = progress.results
+    parts = progress.partial_needs
     longest: dict[str, float] = {}
 
     def until(need: str, part: Hashable | None) -> float:

@@ -47,7 +47,8 @@ class StepTools:
 
 def describe_operation(verb: Verb, step: ReleaseStep, access: ConnectedCluster) -> HelmOperation:
     """Return an operation on a release, still without a chart and values."""
-    namespace, kubeconfig = str(step.namespace), access.kubeconfig
+    namespace = str(step.namespace)
+    kubeconfig = access.kubeconfig
     return HelmOperation(
         verb=verb, release=step.release, namespace=namespace, kubeconfig=kubeconfig, context=access.context
     )
@@ -72,7 +73,9 @@ async def open_tools(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], options: RunOptions, backends: BackendFactories
 ) -> AsyncIterator[StepTools]:
     """Yield the tools for the plan of a proposal. Raises BevelError."""
-    network, plan, watcher = proposal.network, proposal.plan, Watcher()
+    network = proposal.network
+    plan = proposal.plan
+    watcher = Watcher()
     with workdir() as folder:
         try:
             yield StepTools(

@@ -109,7 +109,8 @@ class TaskHold:
     def release(self) -> None:
         """Return the slots. Later calls have no effect."""
         if self._release is not None:
-            release, self._release = self._release, None
+            release = self._release
+            self._release = None
             release()
 
 
@@ -152,7 +153,8 @@ async def execute(
     In `tasks` needs must precede the tasks that need them (ValueError otherwise). This order also sets the priority
     for slots. `capacity` limits slots by name. Slots without an entry have capacity 1.
     """
-    free, cancel = dict(capacity or {}), cancel or Cancellation()
+    free = dict(capacity or {})
+    cancel = cancel or Cancellation()
     return await _Scheduler(tuple(tasks), perform, free, cancel, observe, control, attend or ControlCallbacks()).run()
 
 

@@ -40,7 +40,8 @@ def begin_record(proposal: Proposal, running: Running, *, is_changing: bool) -> 
 
     An organization that may get new keys has no fingerprint until the run has ended, so that the next run can continue.
     """
-    former, state = proposal.former_record, proposal.new_record
+    former = proposal.former_record
+    state = proposal.new_record
     if state is None:
         return FoundingRecord(None)
     if not is_changing:
@@ -74,7 +75,8 @@ def end_record(proposal: Proposal, begun: FoundingRecord, running: Running, *, i
 
 async def write_after_changes(run: Run, begun: FoundingRecord, *, is_complete: bool) -> None:
     """Store what has happened, and mark the data with its fingerprints. Errors are ignored: the next run stores the same."""
-    proposal, record = run.proposal, begun
+    proposal = run.proposal
+    record = begun
 
     def observe_end(running: Running) -> tuple[FoundingRecord, Running]:
         return end_record(proposal, begun, running, is_complete=is_complete), running
@@ -95,7 +97,8 @@ async def write_after_changes(run: Run, begun: FoundingRecord, *, is_complete: b
 
 async def settle_before_removal(run: Run) -> None:
     """Store what the pods and releases show, because `destroy` removes them and keeps the data. Raises BevelError."""
-    past, records = run.proposal.former_record, run.proposal.running.records
+    past = run.proposal.former_record
+    records = run.proposal.running.records
     await volumes.mark_after_changes(run, (*run.proposal.former_steps, *run.plan.steps), is_stopping=True)
     if past is None or past.stage != "settled":
         return
@@ -135,7 +138,8 @@ def _add_created(proposal: Proposal, state: Past, running: Running) -> Past:
 
 def _take_fingerprints(proposal: Proposal, state: Past, running: Running) -> dict[str, fingerprints.Fingerprint]:
     """Return the fingerprints of the organizations with keys. Those of other operators stay as recorded."""
-    created, now = state.created, replace(proposal, running=running)
+    created = state.created
+    now = replace(proposal, running=running)
     own = [organization for organization in proposal.own_organizations if organization.name in created]
     known = stored_records.recall_fingerprints(proposal.running.records)
     known |= {organization.name: keys for organization, keys in pair_each(partial(_take_fingerprint, now), own)}
@@ -143,7 +147,8 @@ def _take_fingerprints(proposal: Proposal, state: Past, running: Running) -> dic
 
 
 def _take_fingerprint(proposal: Proposal, organization: Organization) -> fingerprints.Fingerprint:
-    network, namespace = proposal.network, proposal.namespace_of(organization)
+    network = proposal.network
+    namespace = proposal.namespace_of(organization)
     genesis = list_genesis_names(network) if organization.name == founder(network).name else ()
     refs = [ObjectRef("v1", "ConfigMap", name, namespace.name) for name in genesis]
     answers = apply_to_each(lambda ref: proposal.running.get(organization.cluster, ref), refs)
@@ -165,7 +170,8 @@ def _list_marks(
     proposal: Proposal, organization: Organization, fingerprint: fingerprints.Fingerprint
 ) -> dict[ObjectRef, str]:
     """Return the marks that an organization's objects lack. No pod restarts for them."""
-    network, missing = proposal.network.name, {}
+    network = proposal.network.name
+    missing = {}
     for obj, keys in _list_marked_objects(proposal, organization, fingerprint):
         mark = fingerprints.read_mark(obj)
         is_foreign = organization.state != "new" and not mark[0]  # another program created it
@@ -178,7 +184,8 @@ def _list_marked_objects(
     proposal: Proposal, organization: Organization, fingerprint: fingerprints.Fingerprint
 ) -> Iterator[tuple[KubeObject, fingerprints.Fingerprint]]:
     """An organization's keys and claims get a mark, and its namespace if bevel-tui created it."""
-    network, namespace = proposal.network, proposal.namespace_of(organization)
+    network = proposal.network
+    namespace = proposal.namespace_of(organization)
     steps = select_releases(proposal.plan.steps, organization.name)
     own_refs = {ref for step in steps for ref in (*proposal.running.claims_of(step), *list_rendered(step))}
     yield from ((claim, fingerprint) for claim in map(KubeObject, namespace.claims) if claim.ref in own_refs)

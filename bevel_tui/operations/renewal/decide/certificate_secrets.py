@@ -93,7 +93,9 @@ def find_due_secrets(
         return [], []
     own = [organization for organization in network.organizations if organization.managed]
     found = apply_to_each(lambda org: running.namespace(org.cluster, namespace_of(network, org)).secrets, own)
-    due, unrenewable, deadline = [], [], running.time + wanted.within
+    due = []
+    unrenewable = []
+    deadline = running.time + wanted.within
     for org, secrets in zip(own, found, strict=True):
         for secret in map(KubeObject, secrets):
             tls = _read_secret(org, secret, certificates.self_signed(network, org, secret.name))
@@ -102,7 +104,8 @@ def find_due_secrets(
                     unrenewable.append(tls.report("left", describe_issuer(parse_certificate(tls.pem))))
                 else:
                     due.append(tls)
-            if fact := _find_first_expiry(secret, certificates.NOT_RENEWED, deadline):
+            fact = _find_first_expiry(secret, certificates.NOT_RENEWED, deadline)
+            if fact:
                 unrenewable.append(_report_unrenewable(org, fact, certificates.NOT_RENEWED[fact.key]))
     return due, unrenewable
 

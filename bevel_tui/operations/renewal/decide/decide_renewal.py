@@ -41,7 +41,8 @@ class RenewalProposal:
 
 def list_due_renewals(proposal: Proposal, scope: RenewalScope) -> RenewalProposal:
     """What is due in this operator's organizations. Raises BevelError."""
-    network, running = proposal.network, proposal.running
+    network = proposal.network
+    running = proposal.running
     if platform(network.platform.type).renewal() is not None:
         return RenewalProposal(network, proposal.plan.steps, list_due_organizations(network, running, scope))
     secrets, unrenewable = find_due_secrets(network, running, scope)

@@ -118,7 +118,8 @@ def _read_annotations(org: OrganizationCertificates, secrets: Iterable[Object], 
 def _decide_due_certificates(
     org: OrganizationCertificates, wanted: RenewalScope, barred: Mapping[str, str], now: float
 ) -> None:
-    renewable, left = [], []
+    renewable = []
+    left = []
     for identity in org.known.all:
         if identity.name not in barred:
             renewable.append(identity)
@@ -137,7 +138,8 @@ def _decide_due_certificates(
             left.append((identity, _LIMITED_BY_CA))
         else:
             due.append(identity)
-    org.due, org.left = tuple(due), tuple(left)
+    org.due = tuple(due)
+    org.left = tuple(left)
 
 
 def _is_due(identity: EnrolledIdentity, deadline: float) -> bool:

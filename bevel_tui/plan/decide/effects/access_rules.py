@@ -71,10 +71,12 @@ def _compare_services(before: KubeService, after: KubeService) -> Iterator[Acces
     new_type = after.type or "ClusterIP"
     if old_type != new_type:
         yield _warn(f"the type changes from {old_type} to {new_type}")
-    if opened := _list_ports(after, before):
+    opened = _list_ports(after, before)
+    if opened:
         sentence = f"clients can also connect to {_name_ports(opened)} of {{objects}} in {{cluster}}"
         yield AccessChange("access-widens", "note", sentence)
-    if closed := _list_ports(before, after):
+    closed = _list_ports(before, after)
+    if closed:
         sentence = f"clients can no longer connect to {_name_ports(closed)} of {{objects}} in {{cluster}}"
         yield AccessChange("gateways-narrow", "note", sentence)
     for field in ("externalIPs", "loadBalancerClass", "loadBalancerIP"):

@@ -57,7 +57,8 @@ def list_object_effects(changes: Sequence[ObjectChange]) -> list[Effect]:
     listed = [each for each in changes if (each.cluster, each.ref.namespace) not in deleted_namespaces]
     effects = _group_outcomes((change, outcome) for change in listed for outcome in _classify(change))
     for change in listed:
-        if (lost := find_lost_change(change)) is not None:
+        lost = find_lost_change(change)
+        if lost is not None:
             effects += describe_lost(change.cluster, lost, is_certain=change.is_certain)
     return effects
 

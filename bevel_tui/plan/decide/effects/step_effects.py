@@ -57,12 +57,14 @@ def _describe_staying_changes(
 ) -> Iterator[Notice]:
     lost_fields = {change.place: {DELETED} for change in changes}  # the run creates a deleted object again
     for change in changes:
-        if (lost := find_lost_change(change)) is not None:
+        lost = find_lost_change(change)
+        if lost is not None:
             lost_fields[change.place].update(lost.fields)
     for step, own_changes in manual_changes:
         for manual in own_changes:
             place = locate_in_cluster(step.cluster, ObjectRef("", manual.kind, manual.name, manual.namespace))
-            if fields := tuple(field for field in manual.fields if field not in lost_fields.get(place, ())):
+            fields = tuple(field for field in manual.fields if field not in lost_fields.get(place, ()))
+            if fields:
                 described = describe_fields(replace(manual, fields=fields))
                 text = f"A manual change of {name_object(manual)} in {step.cluster} stays ({described})."
                 yield Notice(level="warning", cluster=step.cluster, text=text, code="manual-change-stays")
@@ -127,7 +129,8 @@ def _list_node_workloads(step: ReleaseStep) -> tuple[str, ...]:
 
 def _name_pod_action(changes: Sequence[ObjectChange], *, has_run: bool) -> NodeAction:
     """`changes` are those of the workloads of an installed node."""
-    if restarts := list(filter(replaces_pods, changes)):
+    restarts = list(filter(replaces_pods, changes))
+    if restarts:
         return "restart" if any(change.is_certain for change in restarts) else "may-restart"
     if any(map(starts_pods, changes)):
         return "resume" if has_run else "add"

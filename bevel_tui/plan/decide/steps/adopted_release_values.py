@@ -61,7 +61,8 @@ def decide_kept_release(
     """Compare a release with the values that the preset determines. Raises BevelError."""
     owner = proposal.shared.owner(step, proposal.plan.network_name)
     if not records:
-        if (applied := applied_by(step, observed.get, recorded=False)) is not None:
+        applied = applied_by(step, observed.get, recorded=False)
+        if applied is not None:
             return _decide_without_records(observed, step, applied.program)
         repair = TABLE["absent", hooks_of(step.expects)]
         return KeptReleaseDecision(_with_common_values(proposal, observed, step), repair, repair.cause)
@@ -154,7 +155,8 @@ def _with_common_values(proposal: Proposal, observed: RunningCluster, step: Rele
     adoption = platform(proposal.network.platform.type).adoption()
     values = dict(step.values)
     for path in (*_COMMON, *(adoption.COMMON if adoption else ())):
-        if (common := value(installed_values, path)) is not None and _has_parent_value(step.values, path):
+        common = value(installed_values, path)
+        if common is not None and _has_parent_value(step.values, path):
             values = merge_values(values, nest_value(path, common))
     return replace(step, values=values)
 
@@ -169,7 +171,8 @@ def _values_of_others(proposal: Proposal, observed: RunningCluster, step: Releas
         if records and records[-1].status == "deployed" and keeps_values(other, records):
             return _read_running_values(observed, other, records[-1]).given
     for other in others:
-        if (stored := observed.stored_elsewhere(namespace, other.release)) is not None:
+        stored = observed.stored_elsewhere(namespace, other.release)
+        if stored is not None:
             return observed.unpack_object(stored, running).given
     return _read_argocd_values(observed, step, {other.release for other in others})
 

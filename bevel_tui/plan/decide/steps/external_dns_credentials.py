@@ -43,7 +43,8 @@ def find(proposal: Proposal) -> list[MissingCredentials]:
 
 
 def _check_secret(running: Running, step: ReleaseStep, name: str, key: str) -> list[MissingCredentials]:
-    access, namespace = running.clusters[step.cluster], str(step.namespace)
+    access = running.clusters[step.cluster]
+    namespace = str(step.namespace)
     secret = running.view(step.cluster, ObjectRef("v1", "Secret", name, namespace))
     if secret.data.get(key):
         return []

@@ -44,13 +44,16 @@ def choose_action(proposal: Proposal, step: ReleaseStep) -> Repair | None:
 
     Raises BevelError if the cluster does not respond.
     """
-    running, network = proposal.running, proposal.plan.network_name
-    records, owner = running.revisions(step), proposal.shared.owner(step, network)
+    running = proposal.running
+    network = proposal.plan.network_name
+    records = running.revisions(step)
+    owner = proposal.shared.owner(step, network)
     if records and records[-1].network == owner:
         return None
     if not records or records[-1].status == "uninstalled":
         return _choose_for_unrecorded(proposal, step)
-    newest, inventory = records[-1], RunningCluster(running, step.cluster).inventory(network)
+    newest = records[-1]
+    inventory = RunningCluster(running, step.cluster).inventory(network)
     if newest.network is not None and (proposal.shared.used_by(step) or _has_gateway(inventory, step)):
         state = find_situation(records, digest=None, network=newest.network, now=running.time)
         inherited = TABLE[state, hooks_of(step.expects)]
@@ -102,7 +105,8 @@ def _describe_unrecorded_workload(proposal: Proposal, step: ReleaseStep, existin
     if not any(obj.kind in WORKLOADS for obj in existing):
         return ""
     observed = RunningCluster(proposal.running, step.cluster)
-    stored, program = observed.stored_elsewhere(str(step.namespace), step.release), _name_program(existing)
+    stored = observed.stored_elsewhere(str(step.namespace), step.release)
+    program = _name_program(existing)
     if stored is not None:
         place = f"{stored.kind}s in namespace {stored.namespace}"
         return f"{program or 'another program'} installed it with Helm, which stores the release record in {place}"
@@ -151,7 +155,8 @@ def judge_replacements(proposal: Proposal) -> Proposal:
 
 def _find_existing_objects(running: Running, step: ReleaseStep) -> list[KubeObject]:
     """Return the existing objects of a release that bevel-tui did not create, without hooks."""
-    observed, refs = RunningCluster(running, step.cluster), list_rendered(step, with_hooks=False)
+    observed = RunningCluster(running, step.cluster)
+    refs = list_rendered(step, with_hooks=False)
     if _get_if_allowed(observed, ObjectRef("v1", "Namespace", str(step.namespace))) is None:
         refs = [ref for ref in refs if ref.namespace != step.namespace]
     objects = map(KubeObject, apply_to_each(partial(_get_if_allowed, observed), refs))

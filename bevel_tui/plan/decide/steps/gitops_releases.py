@@ -56,7 +56,8 @@ def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgra
     for obj in apply_to_each(get, list_rendered(step, with_hooks=False)):
         if obj is None:
             continue
-        if (program := program_of(obj)) is not None:
+        program = program_of(obj)
+        if program is not None:
             return program
         if not recorded and (release_of(obj) is None or obj["kind"] in WORKLOADS):
             unknown = unknown or ApplyingProgram("another program")
@@ -129,6 +130,7 @@ def _find_running_tag(step: ReleaseStep, path: str, get: Get) -> str | None:
         if not marked:
             continue
         live = Workload(get(replace(planned.ref, namespace=step.namespace)))
-        if images := [container.image for container in live.pod_spec.containers if container.name in marked]:
+        images = [container.image for container in live.pod_spec.containers if container.name in marked]
+        if images:
             return images[-1].rpartition(":")[2]
     return None

@@ -65,7 +65,8 @@ def compare_release(
     proposal: Proposal, step: ReleaseStep, located: LocatedChart, files: Mapping[str, bytes] | None
 ) -> Comparison:
     """Compare the release's newest record with the plan. `files` are its followed files. Raises BevelError."""
-    running, records = proposal.running, proposal.running.revisions(step)
+    running = proposal.running
+    records = proposal.running.revisions(step)
     record = next((record for record in reversed(records) if record.status == "deployed"), None)
     if record is None:
         return Comparison(step, located)
@@ -112,7 +113,8 @@ class _DeployedRelease:
 
     def is_revised(self) -> bool:
         """Whether a release that the preset does not change would get another chart."""
-        step, patched = self.step, self.record.patched_digest
+        step = self.step
+        patched = self.record.patched_digest
         if not takes_corrections(step):
             return False
         if step.origin == "own":
@@ -126,7 +128,8 @@ class _DeployedRelease:
         cannot be computed again. Helm's record is compared instead: the values, the followed files, and the templates, which
         show the patches. The record has no subcharts, so this comparison is only for records without the label `CHART`.
         """
-        running, step = self.running, self.step
+        running = self.running
+        step = self.step
         pin = None if self.record.has_chart_label else running.answer(ChartPin(step.chart))
         if pin is None or pin.digest != self.located.digest:
             return None
@@ -142,7 +145,8 @@ class _DeployedRelease:
 
     def _find_difference(self) -> Difference:
         """Return why the release has another digest than planned."""
-        running, step = self.running, self.step
+        running = self.running
+        step = self.step
         release = self._read_release() if step.origin == "own" or has_only_jobs(step) else None
         if release is None:
             return "other"

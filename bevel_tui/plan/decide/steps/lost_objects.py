@@ -29,7 +29,8 @@ class DerivedObject:
 def find_derived_objects(running: Running, platform_name: str, step: ReleaseStep) -> list[DerivedObject]:
     """Return the missing objects of a release that the platform can derive."""
     record = platform(platform_name)
-    derive_secret, config_maps = record.derived_secrets, record.derived_config_maps
+    derive_secret = record.derived_secrets
+    config_maps = record.derived_config_maps
     if config_maps is None and derive_secret is None:
         return []
     secrets = read_secret_data(running.namespace(step.cluster, step.namespace).secrets)
@@ -91,7 +92,8 @@ def _find_newest_claim(claims: Iterable[Object], stateful_set: ObjectRef) -> str
 
 def list_repairs(proposal: Proposal) -> dict[str, str]:
     """Return the reason for each repair of a release that stays as it is, by step."""
-    decisions, lost = proposal.decisions, proposal.returning.lost
+    decisions = proposal.decisions
+    lost = proposal.returning.lost
     repairs = {
         name: f"Job {', '.join(jobs)} must run again because the volume that stored its result was lost"
         for name, jobs in lost.jobs.items()

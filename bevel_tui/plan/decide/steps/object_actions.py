@@ -69,7 +69,8 @@ def _decide_annotation(proposal: Proposal, step: DnsStep, decisions: Mapping[str
             return NOTHING  # Helm sets the annotation
     if service is None and not step.annotate:
         return NOTHING  # likewise
-    if missing_names := ", ".join(find_missing_names(step, service)):
+    missing_names = ", ".join(find_missing_names(step, service))
+    if missing_names:
         return Decision("update", f"{gateway.title} is missing the names {missing_names} for external-dns", ready=False)
     return NOTHING
 

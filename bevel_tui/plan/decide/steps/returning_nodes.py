@@ -56,7 +56,8 @@ def plan_returns(proposal: Proposal) -> Proposal:
 
 def _accept_lost_keys(proposal: Proposal) -> dict[str, Decision]:
     """Return decisions that do not wait for Secrets without which the user lets the network go on."""
-    decisions, allowed = dict(proposal.decisions), proposal.command.allowed
+    decisions = dict(proposal.decisions)
+    allowed = proposal.command.allowed
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
         is_accepted = any(product.ref.kind == "Secret" and product.ref.name in allowed for product in step.produces)
         if decision.action == "none" and is_accepted:
@@ -88,7 +89,8 @@ def _divide_nodes(
     proposal: Proposal, applied: Network
 ) -> tuple[list[ReleaseStep], list[ReleaseStep], list[ReleaseStep]]:
     """Return this operator's founding validators, those of them that will be installed, and the other existing nodes."""
-    nodes, decisions = lost_volumes.list_reachable_nodes(proposal.network, proposal.plan.steps), proposal.decisions
+    nodes = lost_volumes.list_reachable_nodes(proposal.network, proposal.plan.steps)
+    decisions = proposal.decisions
     validator_ids = list_founder_ids(applied, "validator")
     validators = [step for step in nodes if step.id in validator_ids and step.managed]
     absent = [step for step in validators if _will_install(decisions[step.id])]
@@ -115,7 +117,8 @@ def find_forgetful_nodes(
 
     `emptied` are running StatefulSets with new volumes, each with its cluster.
     """
-    running, orderers = proposal.running, lost_volumes.list_orderers(proposal)
+    running = proposal.running
+    orderers = lost_volumes.list_orderers(proposal)
     own_nodes = [step for step in orderers if step.managed]
     nodes: defaultdict[_Memory, list[ReleaseStep]] = defaultdict(list)
     for step, memory in pair_each(lambda step: _judge_memory(running, step, emptied), own_nodes):
@@ -144,7 +147,8 @@ def _judge_memory(running: Running, step: ReleaseStep, emptied: Container[tuple[
 
 def _has_lost_blocks(running: Running, step: ReleaseStep) -> bool:
     """Whether a node ended with the error that follows from lost blocks."""
-    node, pattern = find_consensus_container(step.chart), lost_volumes.find_loss_pattern(step)
+    node = find_consensus_container(step.chart)
+    pattern = lost_volumes.find_loss_pattern(step)
     if node is None or pattern is None:
         return False
     for ref in list_consensus_sets(step):

@@ -28,7 +28,8 @@ def plan_revocations(proposal: Proposal) -> Proposal:
     records = pair_each(lambda org: user_states.find_record(org, running), organizations)
     _refuse_unusable_consents(proposal, [org.organization.name for org in organizations])
     judged_names = {effect.name for effect in proposal.effects if effect.is_guarded}
-    all_effects, revoking = list(proposal.effects), {}
+    all_effects = list(proposal.effects)
+    revoking = {}
     for org, record in records:
         effects = [effect for effect in _list_effects(proposal, org, record) if effect.name not in judged_names]
         all_effects += effects
@@ -55,13 +56,15 @@ def _refuse_unusable_consents(proposal: Proposal, names: list[str]) -> None:
 
 
 def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> Iterator[Effect]:
-    name, unfinished = org.organization.name, user_states.list_unfinished(org, record)
+    name = org.organization.name
+    unfinished = user_states.list_unfinished(org, record)
     for user in sorted(unfinished):
         fate = "gets new keys" if user in org.own.list_users(org.organization) else "loses access"
         sentence = f"user {user} of {name} {fate}, because an earlier run has revoked it or begun to"
         yield make_effect("user-revoked", f"{name}/{user}", sentence, "note", f"{USER}{name}/{user}")
     for user, deviation in user_states.list_deviations(org).items():
-        consent, sentence = f"{USER}{name}/{user}", f"user {user} of {name} {deviation}"
+        consent = f"{USER}{name}/{user}"
+        sentence = f"user {user} of {name} {deviation}"
         if consent in proposal.command.allowed:
             yield make_effect("user-revoked", f"{name}/{user}", f"{sentence}: it is revoked now", "risk", consent)
         elif user not in unfinished:

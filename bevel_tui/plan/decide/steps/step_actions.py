@@ -50,7 +50,8 @@ def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
     wanted = [step for step in proposal.plan.steps if step.managed and only in (None, step.id)]
     steps = select_reachable(wanted, proposal.running.clusters)
     kept = {name: decision for name, decision in proposal.decisions.items() if only not in (None, name)}
-    decisions, skipped = _decide_steps(proposal, steps, kept), set(proposal.skipped)
+    decisions = _decide_steps(proposal, steps, kept)
+    skipped = set(proposal.skipped)
     for step in steps:
         if step.organization in proposal.command.left_alone and step.kind != "handoff" and step.id in decisions:
             if decisions[step.id].changes:
@@ -61,7 +62,8 @@ def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
 
 def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[str, Decision]) -> dict[str, Decision]:
     """Return the `earlier` decisions with those for `steps`."""
-    running, decisions = proposal.running, dict(earlier)
+    running = proposal.running
+    decisions = dict(earlier)
     charts = running.answer(PlannedCharts(proposal, tuple(select_releases(steps))))
     running.answer(GivenSecrets())  # asked early, so that it costs the rules below no round
 
@@ -81,7 +83,8 @@ def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[st
 
 
 def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart) -> Decision:
-    cluster, records = RunningCluster(proposal.running, step.cluster), proposal.running.revisions(step)
+    cluster = RunningCluster(proposal.running, step.cluster)
+    records = proposal.running.revisions(step)
     if keeps_values(step, records):
         return _decide_kept_release(proposal, cluster, step, records, located)
     foreign_repair = foreign_releases.choose_action(proposal, step)
@@ -103,7 +106,8 @@ def _decide_own_release(
     compared = compare_release(proposal, step, located, files)
     network = proposal.shared.owner(step, proposal.plan.network_name)
     situation = find_situation(records, digest=compared.digest, network=network, now=proposal.running.time)
-    cause, ready = "", False
+    cause = ""
+    ready = False
     if situation == "same":
         situation, cause, ready = _examine_unchanged(proposal, cluster, step, records, compared)
     own_repair = TABLE[situation, hooks_of(step.expects)]
@@ -124,7 +128,8 @@ def _examine_unchanged(
 ) -> tuple[Situation, str, bool]:
     """Return the situation of a release that has the planned digest, its cause, and whether all objects are ready."""
     damage, ready = inspect_objects(cluster, step, records)
-    if damage := damage or changed_workload(cluster, step, records):
+    damage = damage or changed_workload(cluster, step, records)
+    if damage:
         return "damaged", f"it is installed, but {damage}", ready
     if has_old_secrets(proposal, step, records[-1]):
         return "different", "a secret in its `env` has changed", False
@@ -146,7 +151,9 @@ def _decide_kept_release(
 ) -> Decision:
     """Return the decision for a release of an existing organization, which another program deployed."""
     kept_release = decide_kept_release(proposal, observed, step, records, located.version)
-    repair, cause, ready = kept_release.repair, kept_release.cause, not kept_release.installed_here
+    repair = kept_release.repair
+    cause = kept_release.cause
+    ready = not kept_release.installed_here
     if repair is not None and repair.action == "none" and kept_release.installed_here:
         damage, ready = inspect_objects(observed, kept_release.step, records)
         damage = damage or changed_workload(observed, kept_release.step, records, adopted=True)
@@ -174,7 +181,8 @@ def inspect_objects(observed: RunningCluster, step: ReleaseStep, records: Sequen
             continue
         if live[ref] is None and not is_in_manifest(observed, step, records, ref):
             continue
-        if damage := _describe_damage(ref, live[ref]):
+        damage = _describe_damage(ref, live[ref])
+        if damage:
             return damage, False
         if has_readiness_rule(ref.kind) and ref not in step.later:
             awaited.append(ref)

@@ -158,7 +158,8 @@ def publish_unready_addresses(tree: Tree) -> Tree:
     Besu resolves its peers once, before it is ready itself. So nodes that start together would never connect.
     [besu-node/templates/node-service.yaml]
     """
-    service, field = "templates/node-service.yaml", r"\g<0>  publishNotReadyAddresses: true\n"
+    service = "templates/node-service.yaml"
+    field = r"\g<0>  publishNotReadyAddresses: true\n"
     return replace_in(tree, service, r"^  type: ClusterIP\n", field, what="the type of the Service")
 
 

@@ -8,8 +8,11 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE
 from bevel_tui.platforms.ethereum.patches.table import FOUNDER, HOLDS_TLS, INTERNAL, PLACEMENT, SHARED_ROWS
 from bevel_tui.records.patches import Row
 
-ALLOWLIST, CURRENT_DEFAULTS, ADDITIONS = "allowlist", "current defaults", "additions to the genesis"
-CHANGED_RULES, CHANGED_GAS_LIMIT = "changed rules", "changed gas limit"
+ALLOWLIST = "allowlist"
+CURRENT_DEFAULTS = "current defaults"
+ADDITIONS = "additions to the genesis"
+CHANGED_RULES = "changed rules"
+CHANGED_GAS_LIMIT = "changed gas limit"
 SHORT_NAMES = "short names"
 _FOR_VERSIONS = (versions.CURRENT_OPTIONS, versions.NO_PRIVACY_APIS, versions.FOREST, versions.LEGACY_ENCODING)
 

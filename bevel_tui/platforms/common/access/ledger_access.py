@@ -53,7 +53,8 @@ async def find_first_block(read_time: Callable[[int], Awaitable[float]], newest:
 
     `read_time` returns the time of a block, in seconds since the epoch, and is called about log2(newest) times.
     """
-    low, high = 0, newest
+    low = 0
+    high = newest
     while low < high:
         middle = (low + high) // 2
         if await read_time(middle) < since:

@@ -160,7 +160,8 @@ def _build_gateway_rules(values: JsonView) -> list[MutableObject]:
     Envoy's metrics: envoyproxy.io, configuration/upstream/cluster_manager/cluster_stats and observability/statistics.
     """
     labels = {"bevel_network": values["network"], "bevel_cluster": values["cluster"], "bevel_role": "gateway"}
-    gateway, cluster = select(**labels), values["cluster"]
+    gateway = select(**labels)
+    cluster = values["cluster"]
     failed, all_connections = (
         f"sum by (bevel_network, bevel_cluster, envoy_cluster_name) (increase({name}{gateway}[5m]))"
         for name in ("envoy_cluster_upstream_cx_connect_fail", "envoy_cluster_upstream_cx_total")

@@ -81,7 +81,8 @@ def find_targets(
         for workload in map(Workload, manifests[step.id]):
             port = next((port for port in own_ports if workload.name.startswith(port.workload)), None)
             if workload.kind == "StatefulSet" and port is not None:
-                role, selector = port.role or roles[step.release], dict(workload.template.labels)
+                role = port.role or roles[step.release]
+                selector = dict(workload.template.labels)
                 targets.append(
                     {"node": step.release, "role": role, "port": port.port, "path": port.path, "selector": selector}
                 )
@@ -149,7 +150,8 @@ def finish_step(step: ReleaseStep, manifests: Sequence[Object]) -> ReleaseStep:
 
 def build_manifests(step: ReleaseStep, rules: Sequence[MutableObject], dashboard: MutableObject) -> tuple[Object, ...]:
     """All objects of the chart. `rules` are the groups of alert rules."""
-    values, namespace = JsonView(step.values), str(step.namespace)
+    values = JsonView(step.values)
+    namespace = str(step.namespace)
     common = {name: str(values[name.removeprefix("bevel_")]) for name in NODE_LABELS[:3]}
 
     def build_for_operator(kind: str, name: str, spec: Object) -> MutableObject:
@@ -158,7 +160,8 @@ def build_manifests(step: ReleaseStep, rules: Sequence[MutableObject], dashboard
 
     services = [_build_service(_name_service(target), namespace, common, target) for target in values["targets"]]
     monitors = [build_for_operator("ServiceMonitor", NAME, _describe_scraping(common, values["targets"]))]
-    if gateway := values.part("gateway"):
+    gateway = values.part("gateway")
+    if gateway:
         target = {**gateway, "node": "gateway", "role": "gateway", "path": "/metrics"}
         services.append(_build_service(f"{namespace[:47]}-gateway-metrics", gateway["namespace"], common, target))
         spec = {"namespaceSelector": {"matchNames": [gateway["namespace"]]}, **_describe_scraping(common, [target])}

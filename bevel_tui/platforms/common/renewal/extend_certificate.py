@@ -51,7 +51,8 @@ class LongerCertificate:
         self._subject = _with_common_name(self._old.subject, common_name) if common_name else self._old.subject
         self._issuer = x509.load_pem_x509_certificate(issuer) if issuer else self._old
         self._names = tuple(names)
-        self._begins, self._ends = begins or self._old.not_valid_before_utc, ends
+        self._begins = begins or self._old.not_valid_before_utc
+        self._ends = ends
         self._serial = x509.random_serial_number()
         if self._issuer.signature_hash_algorithm is None:
             raise ValueError("the issuer's key is neither EC nor RSA")

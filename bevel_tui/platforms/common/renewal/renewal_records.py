@@ -21,11 +21,15 @@ if TYPE_CHECKING:
 BEFORE = ".before-renewal"
 #: annotation of a user's Secrets. They stay after a revocation, so that the user can return as after a leaked key
 USER_STATE = "bevel-tui.dev/user"
-REVOKING, REVOKED, REPLACED = "revoking", "revoked", "replaced"
+REVOKING = "revoking"
+REVOKED = "revoked"
+REPLACED = "replaced"
 #: annotation of a user's Secret: serial numbers (hexadecimal) of renewed certificates, which a restored CA has forgotten
 EARLIER_SERIALS = "bevel-tui.dev/earlier-serials"
 #: the ConfigMap with an organization's revocations; its keys for the lists, and for the identities that cannot log in
-REVOCATIONS, LISTS_KEY, IDENTITIES_KEY = "bevel-tui-revocations", "lists.json", "identities"
+REVOCATIONS = "bevel-tui-revocations"
+LISTS_KEY = "lists.json"
+IDENTITIES_KEY = "identities"
 
 
 @dataclass(frozen=True)

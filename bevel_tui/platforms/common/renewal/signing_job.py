@@ -23,7 +23,8 @@ def build_job(secret: str, key: str, wanted: Sequence[LongerCertificate | Revoca
         f"{number} {secret} {key} {unsigned.digest} {base64.b64encode(unsigned.to_sign).decode()}"
         for number, unsigned in enumerate(wanted)
     ]
-    script, volumes = read_script(__file__, "signing_job.sh"), mount_keys([secret], items=[{"key": key, "path": key}])
+    script = read_script(__file__, "signing_job.sh")
+    volumes = mount_keys([secret], items=[{"key": key, "path": key}])
     return ScriptJob(role="signing", script=script, arguments=arguments, seconds=150, volumes=volumes)
 
 

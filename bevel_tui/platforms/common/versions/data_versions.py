@@ -36,11 +36,13 @@ class ImageChange:
 
 def compare_images(old_image: str, new_image: str) -> ImageChange | None:
     """Return what the change means for the data. None if both images have the same version of the same program."""
-    (old_name, old_tag), (new_name, new_tag) = read_name_and_tag(old_image), read_name_and_tag(new_image)
+    (old_name, old_tag) = read_name_and_tag(old_image)
+    (new_name, new_tag) = read_name_and_tag(new_image)
     facts = _find_program(old_name) or _find_program(new_name)
     if facts is None or (old_name, old_tag) == (new_name, new_tag):
         return None
-    old, new = _read_version(facts, old_name, old_tag), _read_version(facts, new_name, new_tag)
+    old = _read_version(facts, old_name, old_tag)
+    new = _read_version(facts, new_name, new_tag)
     if old is not None and old == new:
         return None
     old_text, new_text = (

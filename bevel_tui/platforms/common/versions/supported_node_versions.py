@@ -83,7 +83,8 @@ def report_obstacle(network: Network, title: str, obstacle: VersionLimit | None)
     were deployed by others and run."""
     if obstacle is None:
         return
-    version, path = network.platform.read_version(), ("platform", "version")
+    version = network.platform.read_version()
+    path = ("platform", "version")
     if has_own_charts(network):
         yield warning(
             CANNOT_START, path, f"with Bevel's own charts, nodes do not start with {title} {version}: {obstacle.reason}"

@@ -66,7 +66,8 @@ def list_fork_faults(platform: str) -> list[tuple[str, Version, Version]]:
 
 def list_advisories(network: Network) -> list[str]:
     """The names of the published advisories that apply to the version and the settings of a resolved network."""
-    version, choices = parse_version(network.platform.read_version()), {str(value) for _, value in network.platform}
+    version = parse_version(network.platform.read_version())
+    choices = {str(value) for _, value in network.platform}
     return [
         advisory["name"]
         for advisory in _load_facts().get(network.platform.type, {}).get("advisories", ())
@@ -80,7 +81,8 @@ def describe_advisories(network: Network) -> str:
     names = list_advisories(network)
     if not names:
         return ""
-    title, current = _load_facts()[network.platform.type]["title"], read_current(network.platform.type)
+    title = _load_facts()[network.platform.type]["title"]
+    current = read_current(network.platform.type)
     ended = _find_limit(network, split_version(current))
     way = f"Set platform.version to {current}, and deploy" if ended is None else f"No upgrade helps: {ended.reason}"
     return f"{title} {network.platform.read_version()} has security advisories, such as {', '.join(names)}. {way}."
@@ -108,8 +110,10 @@ def read_programs() -> list[JsonView]:
 
 def describe_maintenance(network: Network) -> Iterator[str]:
     """A note if the makers no longer maintain the version of a resolved network."""
-    facts, tag = _load_facts().get(network.platform.type, {}), network.platform.read_version()
-    version, maintained = parse_version(tag), [split_version(text) for text in facts.get("maintained", ())]
+    facts = _load_facts().get(network.platform.type, {})
+    tag = network.platform.read_version()
+    version = parse_version(tag)
+    maintained = [split_version(text) for text in facts.get("maintained", ())]
     if version is None or not maintained:
         return
     same_line = [release for release in maintained if release[:2] == version[:2]]

@@ -139,7 +139,8 @@ def split_logs_container(tree: Tree) -> Tree:
         if old not in register:
             raise UnexpectedError(f"the registration of a notary does not contain {old}")
         register = register.replace(old, new)
-    if_registers, end = "        {{- if .Values.nodeConf.notary.adminURL }}\n", "        {{- end }}\n"
+    if_registers = "        {{- if .Values.nodeConf.notary.adminURL }}\n"
+    end = "        {{- end }}\n"
     script = textwrap.indent(read_script(corda.__file__, "print_node_info.sh"), " " * 10)
     containers = (
         f"{logs['head']}{if_registers}{register}          touch /tmp/done\n{end}{logs['follow']}"

@@ -10,7 +10,9 @@ from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.platforms.corda.expected_node_objects import REGISTRATION_CHECKED, TOKENLESS_LOGS
 from bevel_tui.records.patches import Row
 
-CLOSED, EXPOSED, OWN_REGISTRY = "closed", "exposed", "own registry"
+CLOSED = "closed"
+EXPOSED = "exposed"
+OWN_REGISTRY = "own registry"
 
 _CERTIFICATE: Row = (chart_parts.CERTIFICATE_DAYS, EXPOSED)
 _PULL_SECRET: Row = (chart_parts.HOOK_PULL_SECRET, OWN_REGISTRY)

@@ -25,7 +25,8 @@ from bevel_tui.records.text.shell import kubectl
 if TYPE_CHECKING:
     from eth_account.signers.local import LocalAccount
 
-SECRET, KEY = "bevel-account", "key"
+SECRET = "bevel-account"  # noqa: S105 - a name, not a secret
+KEY = "key"
 
 
 def read_own_account(access: ContractAccess, reference: SecretRef) -> LocalAccount:
@@ -47,7 +48,8 @@ async def find_account(network: Network, access: ContractAccess, organization: O
 
 async def ensure_account(network: Network, access: ContractAccess, organization: Organization) -> LocalAccount:
     """The organization's account, which is created at its first use. Raises BevelError, also if its key is lost."""
-    cluster, namespace = organization.cluster, namespace_of(network, organization)
+    cluster = organization.cluster
+    namespace = namespace_of(network, organization)
     record = await access.get_object(cluster, ObjectRef("v1", "ConfigMap", SECRET, namespace))
     address = KubeObject(record).data.get("address")
     while (account := await find_account(network, access, organization)) is None:

@@ -198,7 +198,8 @@ async def _read_present_records(session: NodeSession) -> dict[str, ContractRecor
 
 async def _write_record(session: NodeSession, record: ContractRecord, source: ContractSource) -> None:
     """Store a record in every own namespace that the user may change. Raises BevelError if there is none."""
-    organizations, refusals = list_own_organizations(session.network, session.access), []
+    organizations = list_own_organizations(session.network, session.access)
+    refusals = []
     for organization in organizations:
         config_map = build_config_map(record, namespace_of(session.network, organization))
         try:

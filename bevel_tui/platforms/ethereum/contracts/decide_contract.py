@@ -46,7 +46,8 @@ class ContractProposal:
 
 def decide_contract(wanted: WantedContract, running: RunningContracts) -> ContractProposal:
     """Keep the contract if its name has this code with these arguments. Raises BevelError for an address without code."""
-    digest, previous = hashlib.sha256(wanted.data.encode()).hexdigest(), running.records.get(wanted.name)
+    digest = hashlib.sha256(wanted.data.encode()).hexdigest()
+    previous = running.records.get(wanted.name)
     if previous is not None and previous.digest == digest and previous.address in running.with_code:
         is_same_name = wanted.address == previous.address and list(previous.abi) == list(wanted.abi)
         if not wanted.address or is_same_name:

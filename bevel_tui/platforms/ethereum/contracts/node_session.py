@@ -107,7 +107,8 @@ class NodeSession:
         return f"{self.node.endpoint.release} of {self.node.endpoint.organization}"
 
     def _describe_refusal(self, error: JsonView, abi: Abi | None) -> BevelError:
-        message, data = error.text("message")[:500] or "no answer", error.text("data")
+        message = error.text("message")[:500] or "no answer"
+        data = error.text("data")
         if abi is not None and data.startswith("0x") and len(data) > 2:
             return BevelError(Code.CONTRACT_REFUSED, f"The contract refused the call: {abi.describe_revert(data)}")
         if abi is not None and "revert" in message.lower():
@@ -181,7 +182,8 @@ class NodeSession:
                     ("eth_getTransactionReceipt", [transaction]),
                 )
             except BevelError:
-                count, receipt = "0x0", None
+                count = "0x0"
+                receipt = None
             if isinstance(receipt, Mapping) and receipt.get("blockNumber"):
                 return JsonView(receipt)
             times_replaced = times_replaced + 1 if int(count, 16) > nonce else 0

@@ -223,7 +223,8 @@ def node_set(
     chart: Chart, variant: ChartVariant, name: str, container: MutableObject, volumes: Sequence[MutableObject]
 ) -> MutableObject:
     """The StatefulSet of a node. For some providers, an init container corrects the volume's permissions."""
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     fix = chart.text("global.cluster.provider", "aws") in chart.value("volumePermissionsFix", ["minikube", "aws"])
     permission = manifest_builders.container(
         f"volume-permission-{variant.name}", "busybox", script=["true"], mounts={"data": "/data"}
@@ -264,7 +265,9 @@ def routes(chart: Chart, name: str) -> list[MutableObject]:
     """The routes of a node behind Ambassador: raw TCP for devp2p, and a host for JSON-RPC."""
     if chart.proxy != "ambassador":
         return []
-    release, namespace, suffix = chart.release, chart.namespace, chart.suffix
+    release = chart.release
+    namespace = chart.namespace
+    suffix = chart.suffix
     port = chart.value("global.proxy.p2p", 15010)
     listener, p2p = build_tcp_route(chart, f"{name}-rlpx", f"{name}-rlpx", port, f"{name}.{namespace}:30303")
     rpc = {"hostname": f"{release}rpc.{suffix}", "prefix": "/", "service": f"http://{name}.{namespace}:{HTTP_PORT}"}

@@ -54,7 +54,8 @@ def render_subcharts(chart: Chart, variant: ChartVariant) -> Iterator[MutableObj
 
 
 def _make_tessera(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
-    name, namespace = tessera_name(chart.release), chart.namespace
+    name = tessera_name(chart.release)
+    namespace = chart.namespace
     port = int(chart.value("tessera.tessera.port", 9000))
     ports = [("tm-manager", port), ("clientport", 9101), ("tm-tessera-third-part", THIRD_PARTY_PORT)]
     if PRIVATE_DATABASE not in chart.step.patches:
@@ -141,7 +142,8 @@ def _tessera_hooks(chart: Chart, name: str) -> list[MutableObject]:
         f"safeWriteSecret {name} $FOLDER_PATH/member0",
         f'NEEDLE=""{tessera_url(chart)}""',
     ]
-    labels, container = label_hook(chart, "pre-install"), key_container(chart, name, script)
+    labels = label_hook(chart, "pre-install")
+    container = key_container(chart, name, script)
     volumes = [shared_charts.scripts_volume()]
     return [
         cleanup_hook(chart, name, cleanup, pull_secret=None),
@@ -152,7 +154,8 @@ def _tessera_hooks(chart: Chart, name: str) -> list[MutableObject]:
 def _tessera_routes(chart: Chart, name: str, port: int) -> list[MutableObject]:
     if chart.proxy != "ambassador":
         return []
-    host, context = f"{chart.release}.{chart.suffix}", f"{chart.release}-tlscontext"
+    host = f"{chart.release}.{chart.suffix}"
+    context = f"{chart.release}-tlscontext"
     route = {"host": host, "prefix": "/", "service": f"{name}.{chart.namespace}:{port}", "tls": context}
     return [
         build_host(chart, f"{chart.release}-host", host, "tls-tls-certs"),
@@ -174,7 +177,8 @@ def _member_names(chart: Chart) -> Iterator[str]:
 
 def _make_certificates(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
     """GoQuorum's charts use this subchart only with Vault."""
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     name = chart.text("tls.nameOverride", variant.tls_name)
     ours = variant is BESU or TLS_HOST in chart.step.patches
     script = [
@@ -191,7 +195,8 @@ def _make_certificates(chart: Chart, variant: ChartVariant) -> list[MutableObjec
         "EXTERNAL_URL": f"{release if ours else name}.{chart.suffix}",
         "COMPONENT_NS": namespace,
     }
-    image, mounts = shared_charts.ALPINE, {"certificates": "/certificates", "scripts-volume": "/scripts"}
+    image = shared_charts.ALPINE
+    mounts = {"certificates": "/certificates", "scripts-volume": "/scripts"}
     check = manifest_builders.container(
         "init-check-certificates",
         image,

@@ -43,7 +43,9 @@ def parse_transaction(
 
     Raises ValueError, KeyError or TypeError for other JSON.
     """
-    known, transaction, result = known or KnownContracts(), _RpcObject(document), _RpcObject(receipt)
+    known = known or KnownContracts()
+    transaction = _RpcObject(document)
+    result = _RpcObject(receipt)
     receiver = transaction.text("to")
     is_private = receiver.lower() in _MARKER_ADDRESSES or (quorum and transaction.quantity("v") in _PRIVATE_V)
     kind, purpose = _describe_purpose(transaction, known, is_private=is_private)
@@ -74,7 +76,8 @@ def _describe_purpose(
     transaction: _RpcObject, known: KnownContracts, *, is_private: bool
 ) -> tuple[str, dict[str, DetailValue]]:
     """The kind of a transaction, and the details that only this kind has."""
-    receiver, data = transaction.text("to"), transaction.text("input") or "0x"
+    receiver = transaction.text("to")
+    data = transaction.text("input") or "0x"
     if is_private:
         return "private transaction", {"private": f"the payload is stored in the transaction managers as {data}"}
     if not receiver:
@@ -103,12 +106,15 @@ def _describe_receipt(transaction: JsonView, receipt: JsonView, known: KnownCont
     if not receipt:
         return {"gas": str(gas)}
     details: dict[str, DetailValue] = {}
-    if address := receipt.text("contractAddress"):
+    address = receipt.text("contractAddress")
+    if address:
         details["new contract"] = address
     details["gas used"] = f"{parse_quantity(receipt['gasUsed'])} of {gas}"
-    if logs := receipt.parts("logs"):
+    logs = receipt.parts("logs")
+    if logs:
         details["events"] = tuple(_describe_log(log, known) for log in logs)
-    if reason := receipt.text("revertReason"):
+    reason = receipt.text("revertReason")
+    if reason:
         details["revert reason"] = known.find_abi(transaction.text("to")).describe_revert(reason)
     return details
 
@@ -147,7 +153,8 @@ def parse_block(
 
     Raises ValueError, KeyError or TypeError for other JSON.
     """
-    known, block = known or KnownContracts(), _RpcObject(document)
+    known = known or KnownContracts()
+    block = _RpcObject(document)
     entries = block.get("transactions") or ()
     return LedgerBlock(
         number=parse_quantity(block["number"]),

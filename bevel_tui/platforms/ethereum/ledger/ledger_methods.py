@@ -102,7 +102,8 @@ class KnownContracts:
 
     async def look_up(self, network: Network, access: LedgerAccess, addresses: Iterable[str]) -> None:
         """Read the records again if one of these contracts is new. Without the permission, only well-known names appear."""
-        if new_addresses := {address.lower() for address in addresses} - self._asked - self._records.keys():
+        new_addresses = {address.lower() for address in addresses} - self._asked - self._records.keys()
+        if new_addresses:
             self._asked |= new_addresses
             with suppress(BevelError):
                 self._take(await read_records(network, access))

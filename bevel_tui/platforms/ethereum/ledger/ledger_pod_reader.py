@@ -72,7 +72,9 @@ class _PodReport:
     """Turns what the pod says into heights and blocks. A node's failure to send a block is the problem of its height."""
 
     def __init__(self, nodes: Sequence[NodeAccess], proposers: Proposers, known: KnownContracts) -> None:
-        self._nodes, self._proposers, self._known = nodes, proposers, known
+        self._nodes = nodes
+        self._proposers = proposers
+        self._known = known
         #: the last yielded height, by the index of the node
         self._heights: dict[int, NodeHeight] = {}
         #: the index of the node that sends blocks

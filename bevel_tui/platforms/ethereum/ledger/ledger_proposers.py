@@ -35,7 +35,8 @@ class Proposers:
         """Take a node's answer to `identity_method`. Validators sign with the key in their enode."""
         from eth_keys.datatypes import PublicKey
 
-        if match := re.match(r"enode://([0-9a-fA-F]{128})@", str(identity)):
+        match = re.match(r"enode://([0-9a-fA-F]{128})@", str(identity))
+        if match:
             self._validators[PublicKey(bytes.fromhex(match[1])).to_address()] = endpoint
         elif re.fullmatch(r"0x[0-9a-fA-F]{40}", str(identity)):
             self._validators[str(identity).lower()] = endpoint

@@ -35,7 +35,8 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 
 #: seconds between two requests to a node without a WebSocket, and their number before another attempt to connect to it
-_PAUSE, _POLLS = 1.0, 30
+_PAUSE = 1.0
+_POLLS = 30
 #: blocks in one request
 _BLOCKS = 10
 _CHECK = "To test the nodes and their gateways, run `bevel-tui check`."
@@ -64,7 +65,8 @@ class _Cursor:
     """The next block to yield, and the nodes that have failed to send it."""
 
     def __init__(self, chain: ChainReader, query: LedgerQuery) -> None:
-        self._chain, self._query = chain, query
+        self._chain = chain
+        self._query = query
         #: None until a node has answered
         self._next: int | None = None
         self._problems: dict[str, str] = {}
@@ -88,7 +90,8 @@ class _Cursor:
             async with aclosing(self.advance(node, height)) as blocks:
                 async for block in blocks:
                     yield block
-            if changed := self.update_height(node, height):
+            changed = self.update_height(node, height)
+            if changed:
                 yield changed
 
     async def watch(self, access: LedgerAccess) -> AsyncGenerator[NodeHeight | LedgerBlock]:
@@ -100,12 +103,14 @@ class _Cursor:
                 if height.height is not None and self._heights[node.endpoint.id].height is None:
                     await self._chain.identify(node)  # the node has just started
                     await self.compare_chain(node, height)
-                if changed := self.update_height(node, height):
+                changed = self.update_height(node, height)
+                if changed:
                     yield changed
                 async with aclosing(self.advance(node, height)) as blocks:
                     async for block in blocks:
                         yield block
-                if changed := self.update_height(node, height):
+                changed = self.update_height(node, height)
+                if changed:
                     yield changed
 
     async def compare_chain(self, node: NodeAccess, height: NodeHeight) -> None:
@@ -116,7 +121,8 @@ class _Cursor:
             return
         request = [("eth_getBlockByNumber", [hex(height.height), False])]
         with suppress(ProbeError), _parsing(node):
-            (own,), (other,) = await request_batch(node, request), await request_batch(self._reference, request)
+            (own,) = await request_batch(node, request)
+            (other,) = await request_batch(self._reference, request)
             if own and other and own["hash"] != other["hash"]:
                 self._forks[node.endpoint.id] = (
                     f"it has another chain than {self._reference.endpoint.release}: block {height.height} differs; "
@@ -174,7 +180,8 @@ async def _read_at_nodes(chain: ChainReader, name: str) -> LedgerBlock | LedgerT
     failures: list[str] = []
     for node in answering_nodes:
         try:
-            if (entry := await chain.read_entry(node, name)) is not None:
+            entry = await chain.read_entry(node, name)
+            if entry is not None:
                 return entry
         except ProbeError as error:
             failures.append(f"{node.endpoint.release}: {error.words}")

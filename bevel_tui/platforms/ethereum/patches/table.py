@@ -12,10 +12,19 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import ROUTE_TIMEOUT
 from bevel_tui.records.patches import Row
 
 # traits of a node's release. One node of a namespace holds the certificate of its transaction managers
-CLOSED, EXPOSED, INTERNAL, PLACED, WITHOUT_VAULT = "closed", "exposed", "internal", "placed", "without Vault"
-TOKEN, WITHOUT_TOKEN, WITHOUT_RPC, TESSERA, HOLDS_TLS = "token", "without token", "without RPC", "Tessera", "holds TLS"
+CLOSED = "closed"
+EXPOSED = "exposed"
+INTERNAL = "internal"
+PLACED = "placed"
+WITHOUT_VAULT = "without Vault"
+TOKEN = "token"  # noqa: S105 - a name, not a secret
+WITHOUT_TOKEN = "without token"  # noqa: S105 - a name, not a secret
+WITHOUT_RPC = "without RPC"
+TESSERA = "Tessera"
+HOLDS_TLS = "holds TLS"
 # The founder's genesis release creates the chain. Those of the others install its files
-FOUNDER, BESU = "founder", "Besu"
+FOUNDER = "founder"
+BESU = "Besu"
 
 PLACEMENT: Row = (POD_PLACEMENT, PLACED)
 VOTE_ROWS: tuple[Row, ...] = ((patch_names.VOTE_METHOD, BESU), (patch_names.VOTE_ADDRESS,), PLACEMENT)

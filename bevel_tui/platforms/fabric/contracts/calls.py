@@ -35,7 +35,8 @@ __all__ = ["OPTIONS", "RUN_CLIENT", "add_to_preset", "deploy", "invoke", "list_c
 
 OPTIONS = frozenset({"channel", "user", "transient", "endorsers", "registry", "collections", "policy"})
 #: the peers' own chaincode that keeps the definitions, and a function that the contract API of every language has
-LIFECYCLE, METADATA = "_lifecycle", "org.hyperledger.fabric:GetMetadata"
+LIFECYCLE = "_lifecycle"
+METADATA = "org.hyperledger.fabric:GetMetadata"
 _NOT_RUN = "The sandbox does not run your code: it accepts every call, stores no data and returns nothing."
 
 
@@ -135,7 +136,8 @@ def _choose_place(network: Network, access: ContractAccess, call: ContractCall) 
     senders = {o.name: o for o in network.organizations if o.managed and call.organization in ("", o.name)}
     for channel in candidates:
         names = (*_list_hosts(network, chaincode, channel), *channel.participants)
-        if members := [senders[name] for name in names if name in senders]:
+        members = [senders[name] for name in names if name in senders]
+        if members:
             return channel, next((member for member in members if member.cluster in access.clusters), members[0])
     raise BevelError(
         Code.USAGE,

@@ -35,7 +35,8 @@ from bevel_tui.records.steps import ObjectRef
 ADMINISTRATOR = "admin"
 PEER_PORT = 7051
 #: seconds for an endorsement, which a peer ends after 30 s, and for a commit, which waits for the channel's batch timeout
-_CALL_SECONDS, _COMMIT_SECONDS = 70, 180
+_CALL_SECONDS = 70
+_COMMIT_SECONDS = 180
 #: Peers learn by gossip who has a new definition. Until then, the gateway answers with one of these texts
 _NOT_DISCOVERED = (
     "no combination of peers",
@@ -85,7 +86,8 @@ class PeerGateway:
     async def submit(self, proposal: ChaincodeProposal) -> Committed:
         """Collect the endorsements, send the transaction to the orderers, and wait until the peer has committed it."""
         transaction, response = await self._propose(messages.ENDORSE, proposal)
-        endorsed, channel = messages.read_endorsed(response), proposal.channel
+        endorsed = messages.read_endorsed(response)
+        channel = proposal.channel
         try:
             request = messages.make_submit_request(transaction, channel, endorsed, self.signer)
             await self.connection.call(messages.SUBMIT, request, _CALL_SECONDS)
@@ -99,7 +101,8 @@ class PeerGateway:
                 details=_describe_refusal(error),
                 remedy=f"Before you send it again, check whether the ledger has it: bevel-tui ledger {transaction}",
             ) from None
-        code, block = read_number(status, 1), read_number(status, 2)
+        code = read_number(status, 1)
+        block = read_number(status, 2)
         if code:
             reason = VALIDATION_CODES.get(code, f"code {code}")
             raise BevelError(

@@ -36,7 +36,8 @@ def choose_name(network: Network, source: ContractSource, preset_folder: Path | 
 
 def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> Network:
     """The network with this chaincode. Settings that the request omits stay as they are. Raises BevelError(USAGE)."""
-    name, settings = choose_name(network, source, preset_folder), FabricView(network).platform
+    name = choose_name(network, source, preset_folder)
+    settings = FabricView(network).platform
     entries = {chaincode.name: chaincode for chaincode in settings.chaincodes}
     folder = source.path.resolve()
     keeps_source = name in entries and _has_source(entries[name], folder, preset_folder)

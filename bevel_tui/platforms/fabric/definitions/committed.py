@@ -78,7 +78,8 @@ def define(chaincode: Chaincode, first: int = 1) -> Definition:
 
 
 def _describe_package(chaincode: Chaincode) -> str:
-    if (code := chaincode.repository) is not None:
+    code = chaincode.repository
+    if code is not None:
         return f"{code.url} {code.branch} {code.path} {chaincode.lang} {chaincode.main_directory}"
     return (chaincode.external and chaincode.external.address) or "a server in the cluster"
 

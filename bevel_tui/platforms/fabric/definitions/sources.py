@@ -31,7 +31,8 @@ _NEEDED_HIDDEN = frozenset({".dockerignore", ".mvn"})
 _BUILD_RESULTS = {"pom.xml": "target", "build.gradle": "build", "build.gradle.kts": "build", "tsconfig.json": "dist"}
 _MAX_BYTES = 256 << 20
 #: the package and the network's record are stored in ConfigMaps
-_MAX_INDEXES, _MAX_INDEX_BYTES = 200, 64 << 10
+_MAX_INDEXES = 200
+_MAX_INDEX_BYTES = 64 << 10
 
 
 def read_versions(network: Network) -> Network:
@@ -165,7 +166,8 @@ def _compute_version(chaincode: Chaincode, files: Mapping[str, bytes]) -> str:
 
 
 def _write_context(chaincode: Chaincode, target: Path, architecture: str) -> None:
-    files, folder = read_source(chaincode), locate_source(chaincode)
+    files = read_source(chaincode)
+    folder = locate_source(chaincode)
     if _compute_version(chaincode, files) != chaincode.version:
         raise BevelError(
             Code.BUILD_FAILED, f"{folder} has changed since this run began.", remedy="Run the same command again."

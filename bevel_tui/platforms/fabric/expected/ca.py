@@ -24,7 +24,8 @@ from bevel_tui.records.objects import MutableObject
 
 
 def ca(chart: FabricChart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     name = whole_name("fabric-ca-server", release)
     cleanup_labels = {
         "app.kubernetes.io/name": "fabric-ca-server-job-cleanup",
@@ -126,7 +127,8 @@ _SCRIPT_VOLUMES = {
 def certs(chart: FabricChart) -> list[MutableObject]:
     """The enrolment Job, its clean-up, and the scripts of all such Jobs, which the first release of a namespace
     creates."""
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     kind = chart.text("certs.orgData.type", "orderer")
     labels = manifest_builders.labels(
         release, namespace, name="certs", component="ca-tools", part_of=whole_name("certs", release)
@@ -138,7 +140,8 @@ def certs(chart: FabricChart) -> list[MutableObject]:
         shared_charts.packages_volume(),
         *shared_charts.own_vault_ca(chart),
     ]
-    enrolment, pull_secret = _build_enrolment(chart, kind), chart.value("certs.image.pullSecret")
+    enrolment = _build_enrolment(chart, kind)
+    pull_secret = chart.value("certs.image.pullSecret")
     template = manifest_builders.pod(labels, chart.account, [enrolment], volumes=volumes, pull_secret=pull_secret)
     return [
         *(_crypto_scripts(chart) if chart.on("certs.settings.createConfigMaps", kind == "orderer") else []),

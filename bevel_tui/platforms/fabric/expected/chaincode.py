@@ -25,7 +25,8 @@ def _pod_labels(chart: FabricChart, name: str) -> MutableObject:
 
 
 def _build_pod(chart: FabricChart, name: str, container: MutableObject, *volumes: MutableObject) -> MutableObject:
-    account, pull_secret = chart.text("vault.serviceaccountname", "vault-auth"), chart.text("vault.imagesecretname")
+    account = chart.text("vault.serviceaccountname", "vault-auth")
+    pull_secret = chart.text("vault.imagesecretname")
     return manifest_builders.pod(
         _pod_labels(chart, name), account, [container], volumes=volumes, pull_secret=pull_secret
     )
@@ -41,7 +42,8 @@ def _make_job(
     volumes: Sequence[MutableObject] = (),
     mounts: Mapping[str, str] | None = None,
 ) -> MutableObject:
-    namespace, peer = chart.namespace, chart.text("peer.name", "peer0")
+    namespace = chart.namespace
+    peer = chart.text("peer.name", "peer0")
     environment = {
         "CORE_PEER_ID": f"{peer}.{namespace}",
         "CORE_PEER_ADDRESS": chart.text("peer.address"),
@@ -89,7 +91,8 @@ def install(chart: FabricChart) -> list[MutableObject]:
 
 
 def install_external(chart: FabricChart) -> list[MutableObject]:
-    name, version = chart.text("chaincode.name", "example"), chart.text("chaincode.version", "1")
+    name = chart.text("chaincode.name", "example")
+    version = chart.text("chaincode.version", "1")
     config = f"{chart.release}-package"
     package: MutableObject = {
         "apiVersion": "v1",
@@ -199,7 +202,8 @@ def server(chart: FabricChart) -> list[MutableObject]:
 
 def console(chart: FabricChart) -> list[MutableObject]:
     """fabric-operations-console, with the database of its users."""
-    name, namespace = chart.text("service.name", "fabconsole"), chart.namespace
+    name = chart.text("service.name", "fabconsole")
+    namespace = chart.namespace
     host = f"{name}.{namespace}.{chart.text('proxy.external_url_suffix')}"
     config = f"{name}-config"
     couchdb = manifest_builders.container(

@@ -82,15 +82,18 @@ def join(chart: FabricChart) -> list[MutableObject]:
 
 def _join_job(chart: FabricChart, scripts: dict[str, list[str]]) -> MutableObject:
     """A hook with a container for each script. It has the name of the first one."""
-    release, first_name = chart.release, next(iter(scripts))
+    release = chart.release
+    first_name = next(iter(scripts))
     mounts = {"certificates": CRYPTO, "orderer-tls-cacert": ORDERER_TLS_FOLDER}
     volumes = _client_volumes(chart)
     if first_name == "joinchannel":
-        backoff, weight = 6, 0
+        backoff = 6
+        weight = 0
         part_of = full_name("fabric-channel-join", release)
         labels = chart.build_labels(f"channel-join-{release}", "fabric-channel-join-job", part_of)
     else:
-        backoff, weight = 3, 1
+        backoff = 3
+        weight = 1
         labels = chart.build_labels(f"anchorpeer-{release}", "fabric-anchorpeer-job", f"anchorpeer-{release}")
         if chart.has_system_channel:
             volumes.append(manifest_builders.from_config_map("anchorpeer-artifacts", f"{release}-anchor-artifacts"))
@@ -148,7 +151,8 @@ def create(chart: FabricChart) -> list[MutableObject]:
 
 
 def genesis(chart: FabricChart) -> list[MutableObject]:
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     files = [file.removeprefix("files/") for file in chart.step.files]
     channels = [channel["name"] for channel in chart.value("channels", ())]
     volumes = [shared_charts.scripts_volume(), shared_charts.packages_volume(), *shared_charts.own_vault_ca(chart)]
@@ -209,13 +213,15 @@ def _certificates_script(chart: FabricChart, organization: JsonView) -> Iterator
     name = organization["name"]
     folder = f"${{OUTPUT_PATH_PEER}}/{name}"
     yield f"[ -e /templates/{name}.json ] || getMSPCerts admin-msp {folder}"
-    if peers := organization.parts("peers"):
+    peers = organization.parts("peers")
+    if peers:
         yield (
             f"[ -e /templates/{name}-config-file.json ] || kubectl get configmap {peers[0]['name']}-msp-config"
             " --namespace ${COMPONENT_NAME} -o json"
         )
     for orderer in organization.parts("orderers"):
-        file, tls = f"/templates/{orderer['name']}-orderer-tls.json", f"{folder}/orderers/{orderer['name']}/tls"
+        file = f"/templates/{orderer['name']}-orderer-tls.json"
+        tls = f"{folder}/orderers/{orderer['name']}/tls"
         yield f"if [ -e {file} ]; then"
         if FOREIGN_ORDERERS in chart.patches:
             yield f"mkdir -p {tls}"
@@ -241,7 +247,8 @@ def _transaction_script(chart: FabricChart) -> Iterator[str]:
         yield f"configtxgen -profile {name} -channelID {name} -outputCreateChannelTx {name}.tx"
         yield f"writeSafeSecret {name}-channeltx {name}.tx"
         for participant in channel["participants"]:
-            file, msp = f"{name}{participant}MSPAnchor.tx", _find_msp(chart, participant)
+            file = f"{name}{participant}MSPAnchor.tx"
+            msp = _find_msp(chart, participant)
             yield f"configtxgen -profile {name} -channelID {name} -asOrg {msp} -outputAnchorPeersUpdate {file}"
             yield f"writeSafeSecret {name}-{participant}-anchortx {file}"
 
@@ -273,7 +280,8 @@ def _describe_organization(chart: FabricChart, organization: JsonView) -> dict[s
     name = organization["name"]
     msp = _find_msp(chart, name)
     entry: dict[str, object] = {"Name": msp, "ID": msp, "MSPDir": f"./crypto-config/organizations/{name}/msp"}
-    if orderers := organization.parts("orderers"):
+    orderers = organization.parts("orderers")
+    if orderers:
         entry["OrdererEndpoints"] = [orderer["ordererAddress"] for orderer in orderers]
     if chart.has_system_channel:
         anchors = [peer["peerAddress"].split(":") for peer in organization.parts("peers")]

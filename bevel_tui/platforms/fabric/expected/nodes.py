@@ -159,7 +159,8 @@ def _list_peer_settings(chart: FabricChart) -> dict[str, str]:
 
 
 def _build_peer_set(chart: FabricChart) -> MutableObject:
-    release, has_docker = chart.release, patch_names.NO_DOCKER not in chart.patches
+    release = chart.release
+    has_docker = patch_names.NO_DOCKER not in chart.patches
     server = manifest_builders.container(
         release,
         f"{BEVEL_PEER}:{chart.version}",
@@ -198,7 +199,8 @@ def _build_peer_set(chart: FabricChart) -> MutableObject:
 
 def _cli_objects(chart: FabricChart) -> list[MutableObject]:
     """fabric-cli, alias peer. It is named after the peer if that name contains "peer"."""
-    release, namespace = chart.release, chart.namespace
+    release = chart.release
+    namespace = chart.namespace
     address = chart.text("peer.ordererAddress")
     variables = {
         "CORE_PEER_ADDRESS": f"{release}.{namespace}:7051",

@@ -6,17 +6,26 @@ from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.records.network import Organization
 
 #: the Secret with generated passwords, and the one with `ca_admin` of the preset
-GENERATED, GIVEN = "fabric-passwords", "fabric-ca-admin"
+GENERATED = "fabric-passwords"
+GIVEN = "fabric-ca-admin"
 #: data keys; `identity_key` names the others
-CA_ADMIN, COUCHDB, CONSOLE, CONSOLE_COUCHDB = "ca-admin", "couchdb", "console", "console-couchdb"
+CA_ADMIN = "ca-admin"
+COUCHDB = "couchdb"
+CONSOLE = "console"
+CONSOLE_COUCHDB = "console-couchdb"
 
-CA_ADMIN_VARIABLE, ADMIN_VARIABLE, NODE_VARIABLE = "CA_ADMIN_PASSWORD", "ADMIN_PASSWORD", "NODE_PASSWORD"
-COUCHDB_VARIABLE, CONSOLE_VARIABLE = "COUCHDB_PASSWORD", "DEFAULT_USER_PASSWORD_INITIAL"
+CA_ADMIN_VARIABLE = "CA_ADMIN_PASSWORD"
+ADMIN_VARIABLE = "ADMIN_PASSWORD"
+NODE_VARIABLE = "NODE_PASSWORD"
+COUCHDB_VARIABLE = "COUCHDB_PASSWORD"
+CONSOLE_VARIABLE = "DEFAULT_USER_PASSWORD_INITIAL"
 
 #: the CA's init container that runs ``set_passwords.sh``, and where it mounts `GENERATED`
-SETTING_CONTAINER, MOUNT_PATH = "set-passwords", "/passwords"
+SETTING_CONTAINER = "set-passwords"
+MOUNT_PATH = "/passwords"
 #: the ConfigMap with the scripts of the CA's pod, and its mount path
-CA_SCRIPTS, CA_SCRIPTS_PATH = "fabric-ca-scripts", "/ca-scripts"
+CA_SCRIPTS = "fabric-ca-scripts"
+CA_SCRIPTS_PATH = "/ca-scripts"
 
 
 def identity_key(identity: str) -> str:

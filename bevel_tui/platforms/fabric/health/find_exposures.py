@@ -19,7 +19,8 @@ from bevel_tui.records.objects import KubeObject, KubeService, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
-_KNOWN, _PLAIN = "exposure-known-password", "exposure-plain-password"
+_KNOWN = "exposure-known-password"
+_PLAIN = "exposure-plain-password"
 #: [fabric-catools/templates/configmap.yaml]
 _SCRIPTS = "crypto-scripts-cm"
 _SCRIPT_LOGIN = re.compile(r'CA_ADMIN_USER="(?P<user>[^"]*)"\s+CA_ADMIN_PASS="(?P<password>[^"$]+)"')
@@ -45,7 +46,8 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
         (_KNOWN, "anyone can guess its passwords"),
         (_PLAIN, "its passwords are stored outside Secrets"),
     ):
-        if evidence := tuple(sentence for password_code, sentence in passwords if password_code == code):
+        evidence = tuple(sentence for password_code, sentence in passwords if password_code == code)
+        if evidence:
             yield Problem(summary, code=code, evidence=evidence)
     services = [
         f"Service {service.name} has port {_COUCHDB_PORT}"
@@ -89,9 +91,11 @@ def _find_database_passwords(objects: NamespaceObjects) -> Iterator[tuple[str, s
     for workload in map(Workload, objects.workloads):
         for container in workload.pod_spec.containers:
             variables = {variable.text("name"): variable.text("value") for variable in container.env}
-            if password := variables.get("COUCHDB_PASSWORD"):
+            password = variables.get("COUCHDB_PASSWORD")
+            if password:
                 yield _judge_password(variables.get("COUCHDB_USER", ""), password, "CouchDB", workload.name)
     for config_map in map(KubeObject, objects.of("ConfigMap")):
         settings = config_map.data.get("config.yaml", "")
-        if first_password := re.search(r"^default_user_password_initial: *(\S+)", settings, re.MULTILINE):
+        first_password = re.search(r"^default_user_password_initial: *(\S+)", settings, re.MULTILINE)
+        if first_password:
             yield _judge_password("admin", first_password[1], "the console", f"ConfigMap {config_map.name}")

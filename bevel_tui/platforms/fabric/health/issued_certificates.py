@@ -30,7 +30,8 @@ if TYPE_CHECKING:
     from cryptography import x509
 
 ROLE = "fabric-certificates"
-UNKNOWN, UNLISTED = "exposure-unknown-certificate", "exposure-unlisted-certificates"
+UNKNOWN = "exposure-unknown-certificate"
+UNLISTED = "exposure-unlisted-certificates"
 #: The client puts the name of its pod into a certificate. The Jobs discard the keys of the CA's administrator.
 _JOB_HOST = re.compile(r".+-certs-job-\w+")
 _REMEDY = "Revoke them with this command. Leave out those that you have requested yourself, such as for applications."

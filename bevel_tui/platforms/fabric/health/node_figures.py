@@ -17,15 +17,20 @@ from bevel_tui.platforms.common.node_metrics import Sample, count_outcomes, read
 from bevel_tui.reachability.ledger_facts import UNNAMED, make_figures
 from bevel_tui.records.snapshot import LedgerFigures, RequestCounts, RequestStep
 
-_LENGTH, _PEERS = "ledger_blockchain_height", "gossip_membership_total_peers_known"
+_LENGTH = "ledger_blockchain_height"
+_PEERS = "gossip_membership_total_peers_known"
 _RAFT = tuple(f"consensus_etcdraft_{name}" for name in ("is_leader", "active_nodes", "cluster_size"))
 #: an orderer that has become a follower keeps its last Raft metrics [orderer/common/multichannel/metrics.go]
-_RELATION, _FOLLOWER = "participation_consensus_relation", 2
-_RECEIVED, _COMPLETED = "grpc_server_unary_requests_received", "grpc_server_unary_requests_completed"
-_DURATIONS, _SECONDS = "grpc_server_unary_request_duration_count", "grpc_server_unary_request_duration_sum"
+_RELATION = "participation_consensus_relation"
+_FOLLOWER = 2
+_RECEIVED = "grpc_server_unary_requests_received"
+_COMPLETED = "grpc_server_unary_requests_completed"
+_DURATIONS = "grpc_server_unary_request_duration_count"
+_SECONDS = "grpc_server_unary_request_duration_sum"
 #: A simulation fails if the peer gets no response from the chaincode. An error in the response is no such failure
 #: [core/endorser/endorser.go]
-_FAILED, _ENDED = "endorser_proposal_simulation_failures", "endorser_proposal_duration_count"
+_FAILED = "endorser_proposal_simulation_failures"
+_ENDED = "endorser_proposal_duration_count"
 _SYSTEM_CHAINCODES = frozenset({"_lifecycle", "cscc", "lscc", "qscc"})
 _METHODS: dict[str, RequestStep] = {"Endorse": "endorsement", "Submit": "ordering", "CommitStatus": "commit"}
 #: A client whose deadline passes cancels its call, and that usually reaches the peer before the peer's own timer ends

@@ -24,7 +24,8 @@ from bevel_tui.records.network import Network
 GET_METADATA = "org.hyperledger.fabric:GetMetadata"
 #: a peer's words for a chaincode that an organization lacks, and for one that waits for its Init
 #: [hyperledger/fabric: internal/pkg/gateway/registry.go, core/chaincode/chaincode_support.go]
-_NOT_INSTALLED, _NOT_INITIALIZED = "no peers available to evaluate", "has not been initialized"
+_NOT_INSTALLED = "no peers available to evaluate"
+_NOT_INITIALIZED = "has not been initialized"
 #: in the error of another peer that was reached and has refused, as for a revoked certificate [grpc-go: status]
 _ANSWERED = "rpc error: code = Unknown"
 
@@ -73,7 +74,8 @@ async def _send_reads(
     outcomes = {read: ReadOutcome("answers") for read in reads if read not in errors}
     for read, error in errors.items():
         refusal = next(iter(messages.read_refusals(error.details)), "")
-        if outcome := _judge_error(read, error, refusal, is_own=read.organization == node.organization):
+        outcome = _judge_error(read, error, refusal, is_own=read.organization == node.organization)
+        if outcome:
             outcomes[read] = outcome
     return outcomes
 

@@ -59,7 +59,8 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
         reason = f"only {senders} can send a transaction, and this machine cannot reach their clusters"
         return nothing_sent(network, calls[0].sender.cluster, reason)
     answer = await pods.run(command(network, call))
-    if problem := answer.problem:
+    problem = answer.problem
+    if problem:
         result = report_pod_problem(network, call.sender.cluster, problem)
     else:
         result = judge(answer.lines, network, call)
@@ -186,7 +187,8 @@ def _judge_readings(
         name, _, address = endorser.partition("=")
         blocks[name] = _block_number(block)
         evidence.append(f"{name}: {address}: " + (f"block {blocks[name]}" if blocks[name] else " ".join(more)))
-    if missing := [member.name for member in members if blocks.get(member.name) is None]:
+    missing = [member.name for member in members if blocks.get(member.name) is None]
+    if missing:
         return result(
             status="failed",
             code="ledger-lost-transaction",

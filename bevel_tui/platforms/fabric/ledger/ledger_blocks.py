@@ -77,7 +77,8 @@ class BlockParts:
     def add(self, summary: Mapping[str, object]) -> LedgerBlock | None:
         """The block, if this is the last part of it."""
         part = JsonView(summary)
-        channel, number = str(part["channel"]), int(part["number"])
+        channel = str(part["channel"])
+        number = int(part["number"])
         try:
             block = self._join(channel, part)
         except (KeyError, TypeError, ValueError, IndexError) as error:
@@ -183,7 +184,8 @@ def _describe_content(
 
 def _describe_call(entry: JsonView) -> tuple[str, dict[str, DetailValue]]:
     """What a transaction calls, in a few words, and the details of the call."""
-    chaincode, arguments = str(entry["chaincode"]), list(entry["arguments"])
+    chaincode = str(entry["chaincode"])
+    arguments = list(entry["arguments"])
     function, *rest = [_read_argument(argument) for argument in arguments] or [""]
     if chaincode == "_lifecycle" and function in _LIFECYCLE and len(arguments) > 1:
         definition = read_fields(_decode_cut(arguments[1]))

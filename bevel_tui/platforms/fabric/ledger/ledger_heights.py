@@ -99,7 +99,8 @@ class Heights:
         self.blocks += 1
         state = self._find(node, channel)
         state.height = max(number, -1 if state.height is None else state.height)
-        state.has_given_blocks, state.blocks_problem = True, ""
+        state.has_given_blocks = True
+        state.blocks_problem = ""
         yield from _report(node, channel, state)
 
     def refuse_blocks(self, node: FabricNode, channel: str, problem: str) -> Iterator[NodeHeight]:

@@ -117,9 +117,13 @@ class _GroupReader:
         *,
         has_heights: bool,
     ) -> None:
-        self._view, self._access, self._query, self._group = view, access, query, group
+        self._view = view
+        self._access = access
+        self._query = query
+        self._group = group
         self._has_heights = has_heights
-        self._heights, self._nodes = heights, {node.operations: node for node in nodes}
+        self._heights = heights
+        self._nodes = {node.operations: node for node in nodes}
         #: by their address in the cluster
         self._peers = {f"{n.release}.{view.namespace(n.organization)}:7051": n for n in list_nodes(view) if not n.role}
         self._parts = BlockParts(names_by_msp(view.network))
@@ -176,7 +180,8 @@ class _GroupReader:
         if "metrics" in document:
             yield from self._heights.read_metrics(self._nodes[document["node"]], document["metrics"])
             return
-        peer, channel = self._peers[document["node"]], document["channel"]
+        peer = self._peers[document["node"]]
+        channel = document["channel"]
         if "problem" in document:
             yield from self._heights.refuse_blocks(peer, channel, document["problem"])
         elif "height" in document:
@@ -191,7 +196,8 @@ async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
     """See `LedgerReader.read`. The hash of a block is searched among the newest blocks of each channel."""
-    view, wanted = FabricView(network), name.lower().removeprefix("0x")
+    view = FabricView(network)
+    wanted = name.lower().removeprefix("0x")
     if not re.fullmatch(r"[0-9a-f]{1,64}", wanted):
         return None
     for group in group_channels(view, access.clusters, channel):

@@ -69,7 +69,8 @@ def _read_chaincode(reading: YamlReading, node: YamlValue) -> dict[str, object]:
         chaincode["repository"] = _read_repository(reading, node.get("repository"))
     if node.text("endorsements"):
         chaincode["endorsement"] = node.text("endorsements")
-    arguments, init_required = _read_arguments(node.get("arguments")), node.get("init_required")
+    arguments = _read_arguments(node.get("arguments"))
+    init_required = node.get("init_required")
     if arguments and (node.on("init_required") or not init_required):
         chaincode["init"] = arguments
     return chaincode

@@ -38,7 +38,8 @@ def read_platform(reading: YamlReading) -> ImportedPlatform:
 
 
 def _read_version(network: YamlValue, part: ImportedPlatform) -> None:
-    version, node = network.text("version"), network.get("version")
+    version = network.text("version")
+    node = network.get("version")
     # the operator mode, which is refused, has versions of its own
     nearest = next((known for known in BEVEL_VERSIONS if known.rpartition(".")[0] == version.rpartition(".")[0]), None)
     if is_supported(version):
@@ -73,7 +74,8 @@ def _refuse_settings(reading: YamlReading) -> None:
 def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     services = organization.get("services")
-    orderers, peers = services.items("orderers"), services.items("peers")
+    orderers = services.items("orderers")
+    peers = services.items("peers")
     roles: dict[str, object] = {"orderers": len(orderers), "peers": len(peers)}
     for role, nodes in (("orderer", orderers), ("peer", peers)):
         for i, node in enumerate(nodes):
@@ -126,7 +128,8 @@ def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue)
         node.get("channel_name").note(
             "changed", f"Bevel's playbooks convert channel names to lower case: {name.lower()}"
         )
-    participants, creators = [], []
+    participants = []
+    creators = []
     for item in node.items("participants"):
         participant = item.text("name")
         participants.append(participant)

@@ -160,7 +160,8 @@ def _public_address(writing: YamlWriting, organization: Organization, release: s
 
 
 def _write_participant(writing: YamlWriting, name: str, channel: Channel) -> dict[str, object]:
-    organization, network_founder = find_organization(writing.network, name), founder(writing.network)
+    organization = find_organization(writing.network, name)
+    network_founder = founder(writing.network)
     first_orderer = orderer_name(writing.network, network_founder, 0)
     return {
         "organization": None,

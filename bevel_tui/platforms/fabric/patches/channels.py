@@ -78,13 +78,15 @@ def peer_wait(tree: Tree) -> Tree:
     [fabric-channel-join/templates/join_channel.yaml; fabric-chaincode-*/templates,
     fabric-external-chaincode-install/templates]
     """
-    patched, script_count = dict(tree), 0
+    patched = dict(tree)
+    script_count = 0
     for path, text in templates(tree).items():
         head, mark, containers = text.partition("\n      containers:\n")
         if not mark or not _ASKS_PEER.search(containers):
             continue
         patched_containers, count = _SCRIPT.subn(rf"\g<0>\1  {PEER_WAIT_LINE}\n", containers)
-        patched[path], script_count = (head + mark + patched_containers).encode(), script_count + count
+        patched[path] = (head + mark + patched_containers).encode()
+        script_count = script_count + count
     if script_count != 1:
         raise UnexpectedError(f"{script_count} scripts that query a peer in its templates")
     return patched
@@ -97,7 +99,8 @@ def one_join_job(tree: Tree) -> Tree:
     Helm runs the two hooks one after the other, although neither needs the other. For Fabric 2.5 only, whose container
     needs no further volume. [fabric-channel-join/templates/join_channel.yaml, anchorpeer.yaml]
     """
-    join_path, anchor_path = "templates/join_channel.yaml", "templates/anchorpeer.yaml"
+    join_path = "templates/join_channel.yaml"
+    anchor_path = "templates/anchorpeer.yaml"
     join_job = tree.get(join_path, b"").decode().rstrip()
     anchor_job = _ANCHOR_JOB.search(tree.get(anchor_path, b"").decode())
     if anchor_job is None or not _ENDS_WITH_CONTAINERS.search(join_job):

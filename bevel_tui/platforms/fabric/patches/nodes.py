@@ -23,11 +23,13 @@ def stop_signal(tree: Tree) -> Tree:
     its grace period of 30 s. [fabric-ca-server/templates/statefulset.yaml; fabric-peernode and fabric-orderernode,
     templates/node-statefulset.yaml]
     """
-    patched, program_count = dict(tree), 0
+    patched = dict(tree)
+    program_count = 0
     for path in ("templates/statefulset.yaml", "templates/node-statefulset.yaml"):
         text, count = _START.subn(r"\g<0>exec ", tree.get(path, b"").decode())
         if count:
-            patched[path], program_count = text.encode(), program_count + count
+            patched[path] = text.encode()
+            program_count = program_count + count
     # an orderer; a peer and its CouchDB; a CA with and without a configuration of its own
     if program_count not in (1, 2):
         raise UnexpectedError(f"{program_count} ledger programs started by a shell in its templates")

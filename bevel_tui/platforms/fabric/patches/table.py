@@ -11,15 +11,28 @@ from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.records.patches import Row
 
 # traits of the network and the organization
-CLOSED, EXPOSED, OTHER_INGRESS, OWN_VAULT_CA = "closed", "exposed", "other ingress class", "own CA for Vault"
-MAKERS_TOOLS, MAKERS_NODES, WITHOUT_GRPC_WEB = "makers' tools", "makers' nodes", "without gRPC-Web"
+CLOSED = "closed"
+EXPOSED = "exposed"
+OTHER_INGRESS = "other ingress class"
+OWN_VAULT_CA = "own CA for Vault"
+MAKERS_TOOLS = "makers' tools"
+MAKERS_NODES = "makers' nodes"
+WITHOUT_GRPC_WEB = "without gRPC-Web"
 # traits of a release. The first node of a namespace has the scripts of all enrolments
-FIRST, UTF8_SUBJECT, CLI, CHAINCODE_SERVERS, WITHOUT_DOCKER = "first", "UTF-8", "CLI", "servers", "without Docker"
+FIRST = "first"
+UTF8_SUBJECT = "UTF-8"
+CLI = "CLI"
+CHAINCODE_SERVERS = "servers"
+WITHOUT_DOCKER = "without Docker"
 # traits of a channel's Job. The founder's genesis makes blocks; that of a newcomer only describes it
-MAKES_BLOCKS, FOREIGN_ORDERERS, SETS_ANCHOR = "makes blocks", "other organizations order", "sets the anchor peer"
+MAKES_BLOCKS = "makes blocks"
+FOREIGN_ORDERERS = "other organizations order"
+SETS_ANCHOR = "sets the anchor peer"
 STATED_IDS = "the preset states MSP ids"
 # traits of a chaincode's release
-FROM_FOLDER, COLLECTIONS, LATER_CHANNEL = "from a folder", "collections", "not its first channel"
+FROM_FOLDER = "from a folder"
+COLLECTIONS = "collections"
+LATER_CHANNEL = "not its first channel"
 LONG_CHANNEL = "the name of its channel is too long for that of a Job"
 
 _ENROLMENT: tuple[Row, ...] = (

@@ -45,13 +45,17 @@ def identities(secrets: Iterable[MutableObject]) -> Identities:
     administrators: dict[str, bytes] = {}
     copies: dict[str, list[AuthorityCopy]] = {}
     annotations: dict[str, Mapping[str, str]] = {}
-    ca, ca_before = b"", None
+    ca = b""
+    ca_before = None
     for secret in secrets:
-        data, view = secret.pop("data", None) or {}, KubeObject(secret)
-        name, owner = view.name, view.name[:-4]
+        data = secret.pop("data", None) or {}
+        view = KubeObject(secret)
+        name = view.name
+        owner = view.name[:-4]
         annotations[name] = view.annotations
         if name == CA_SECRET:
-            ca, ca_before = _decode_certificate(data, "tls.crt"), _decode_replaced(data, "tls.crt")
+            ca = _decode_certificate(data, "tls.crt")
+            ca_before = _decode_replaced(data, "tls.crt")
         for certificate in _read_held(name, data):
             held.setdefault(owner, []).append(certificate)
         copies.setdefault(owner, []).extend(_read_copies(name, data))
@@ -61,7 +65,8 @@ def identities(secrets: Iterable[MutableObject]) -> Identities:
     known_identities = []
     for owner, certificates in held.items():
         outdated = _select_outdated(copies[owner], ca)
-        if identity := _make_identity(owner, tuple(certificates), outdated, annotations[certificates[0].secret]):
+        identity = _make_identity(owner, tuple(certificates), outdated, annotations[certificates[0].secret])
+        if identity:
             known_identities.append(identity)
     known_identities.sort(key=lambda entry: (_ORDER.index(entry.role), entry.name))
     return Identities(ca, tuple(known_identities), administrators, ca_before)
@@ -75,7 +80,8 @@ def _read_held(secret: str, data: Mapping[str, str]) -> Iterator[HeldCertificate
 
 def _read_copies(secret: str, data: Mapping[str, str]) -> Iterator[AuthorityCopy]:
     for key in _AUTHORITIES:
-        if pem := _decode_certificate(data, key):
+        pem = _decode_certificate(data, key)
+        if pem:
             yield AuthorityCopy(secret, key, pem, _decode_replaced(data, key))
 
 

@@ -73,7 +73,8 @@ def make_external_package(name: str, version: str, address: str, indexes: tuple[
 @functools.cache
 def _make_tar_header(name: str, size: int) -> bytes:
     entry = tarfile.TarInfo(name)
-    entry.size, entry.mode = size, 0o644
+    entry.size = size
+    entry.mode = 0o644
     return entry.tobuf(tarfile.USTAR_FORMAT)
 
 
@@ -200,7 +201,8 @@ class Chaincodes(FabricView):
     def common_values(self, organization: Organization, peer: str) -> dict[str, object]:
         """The values that all Jobs at a peer have in common. Their steps share these trees, so nobody may change them."""
         if (organization.name, peer) not in self._common_values:
-            namespace, version = self.namespace(organization), chart_version(self.network)
+            namespace = self.namespace(organization)
+            version = chart_version(self.network)
             placed = shared_chart_values.placement_values(self.network)
             self._common_values[organization.name, peer] = {
                 "global": {"material": self.material(organization, peer), **({"placement": placed} if placed else {})},
@@ -320,7 +322,8 @@ class Chaincodes(FabricView):
 
     def server(self, organization: Organization, chaincode: Chaincode, release: NamedRelease) -> ReleaseStep:
         """The chaincode server. It gets the id of its package."""
-        version, image = chart_version(self.network), chaincode.server_image
+        version = chart_version(self.network)
+        image = chaincode.server_image
         placed = shared_chart_values.placement_values(self.network)
         values = {
             **({"global": {"placement": placed}} if placed else {}),
@@ -361,7 +364,8 @@ class Chaincodes(FabricView):
         self, organization: Organization, chaincode: Chaincode, release: NamedRelease, installs: list[ReleaseStep]
     ) -> ReleaseStep:
         """The approval of an organization, after its first peer has joined the channel and installed the package."""
-        peer, channel = release.peer or "peer0", release.channel or ""
+        peer = release.peer or "peer0"
+        channel = release.channel or ""
         values = self.values(organization, chaincode, peer, self.definition(chaincode))
         values["channel"] = _describe_channel(chaincode, channel)
         # the one chart of the five that does not read `metadata.network`
@@ -375,7 +379,8 @@ class Chaincodes(FabricView):
         """The TLS CA certificate of another organization, for the connection to its peer."""
         key = (source.name, target.name)
         if key not in self._authorities:
-            name, enrolment = f"{source.name}-endorser-ca", self.step_id(source, self.list_nodes(source)[0].name)
+            name = f"{source.name}-endorser-ca"
+            enrolment = self.step_id(source, self.list_nodes(source)[0].name)
             self._authorities[key] = self.copy_to_namespace(
                 "endorser-ca", source, ("Secret", "admin-msp"), target, name, enrolment, "tlscacerts"
             )
@@ -406,7 +411,8 @@ class Chaincodes(FabricView):
         needs: tuple[str, ...],
     ) -> ReleaseStep:
         """The commit and the first call, which are sent to a peer of every participating organization."""
-        peer, channel = release.peer or "peer0", release.channel or ""
+        peer = release.peer or "peer0"
+        channel = release.channel or ""
         if release.chart == "fabric-chaincode-invoke":
             # without endorsementpolicies, because the script would build an invalid command from them
             chaincode_settings: dict[str, object] = {"invokearguments": invoke_arguments(chaincode.init)}

@@ -77,7 +77,8 @@ class Signatures(FabricView):
         if update.joins and not self._has_newcomer(update):
             return []
         earlier_ids = _list_creations(planned, update.channel) + ([previous] if previous else [])
-        signers, newcomer = self.signers(update), self.organization(update.organization)
+        signers = self.signers(update)
+        newcomer = self.organization(update.organization)
         steps: list[Step] = []
         for index, signer in enumerate(signers):
             values = {
@@ -167,7 +168,8 @@ class Signatures(FabricView):
 
     def _hand_over_update(self, update: Update, source: Organization, target: Organization, need: str) -> HandoffStep:
         """Copy the update with its signatures to the next signer."""
-        name, key = update.release, channel_update_chart.UPDATE_KEY
+        name = update.release
+        key = channel_update_chart.UPDATE_KEY
         handoff = self.copy_to_namespace("update", source, ("ConfigMap", name), target, name, need, key)
         return replace(handoff, target_object=ObjectRef("v1", "ConfigMap", f"{name}-handed", self.namespace(target)))
 
@@ -242,7 +244,8 @@ class Updates(Signatures):
         """The joins of new members' peers, each with the step that adds the organization."""
         joins = {}
         for update in self.updates:
-            newcomer, signers = self.organization(update.organization), self.signers(update)
+            newcomer = self.organization(update.organization)
+            signers = self.signers(update)
             if not update.joins or update.orderer or newcomer is None or not signers:
                 continue
             for release in self.of_role(newcomer, "join"):

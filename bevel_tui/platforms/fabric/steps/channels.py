@@ -36,11 +36,13 @@ class ChannelPlanner(FabricView):
         def hand_over(
             source: Organization, what: str, ref: tuple[str, str], file: str, by: str, keep: tuple[str, ...]
         ) -> HandoffStep:
-            path, need = f"files/{file}.json", self.step_id(source, by)
+            path = f"files/{file}.json"
+            need = self.step_id(source, by)
             return self.handoff(what, source, ref, self.founder, genesis, path, need, keep=keep, policy="frozen")
 
         for source in self.network.organizations:
-            name, nodes = source.name, self.list_nodes(source)
+            name = source.name
+            nodes = self.list_nodes(source)
             if name == self.founder.name or not nodes:
                 continue
             yield hand_over(source, "msp", ("Secret", "admin-msp"), name, nodes[0].name, PUBLIC_MSP)
@@ -48,7 +50,8 @@ class ChannelPlanner(FabricView):
                 config = ("ConfigMap", f"{peer.name}-msp-config")
                 yield hand_over(source, "msp-config", config, f"{name}-config-file", peer.name, ("mspConfig",))
             for orderer in self.of_role(source, "orderer"):
-                what, tls = f"orderer-tls-{orderer.name}", ("Secret", f"{orderer.name}-tls")
+                what = f"orderer-tls-{orderer.name}"
+                tls = ("Secret", f"{orderer.name}-tls")
                 yield hand_over(source, what, tls, f"{orderer.name}-orderer-tls", orderer.name, PUBLIC_TLS)
 
     def steps(self) -> list[Step]:
@@ -150,14 +153,16 @@ class ChannelPlanner(FabricView):
 
     def copied(self, what: str, name: str, target: Organization, genesis: ReleaseStep) -> HandoffStep:
         """Copy a ConfigMap of the genesis Job to another organization's namespace, with the same name."""
-        ref, key = ("ConfigMap", name), f"{name}_base64"
+        ref = ("ConfigMap", name)
+        key = f"{name}_base64"
         return replace(self.copy_to_namespace(what, self.founder, ref, target, name, genesis.id, key), policy="frozen")
 
     def hand_over_transaction(
         self, what: str, name: str, target: Organization, release: str, file: str, genesis: ReleaseStep
     ) -> HandoffStep:
         """2.2: copy the transaction in a ConfigMap of the genesis Job to a chart file of the release that sends it."""
-        ref, key = ("ConfigMap", name), f"{name}_base64"
+        ref = ("ConfigMap", name)
+        key = f"{name}_base64"
         return self.handoff(what, self.founder, ref, target, release, file, genesis.id, key=key, policy="frozen")
 
     # ------------------------------------------------------------ 2.2: a peer creates channels
@@ -175,7 +180,8 @@ class ChannelPlanner(FabricView):
         creator = find_organization(self.network, str(channel.creator))
         release = next(r for r in self.of_role(creator, "channel") if r.name == channel.name)
         peer = self.of_role(creator, "peer")[0].name
-        transaction, file = f"{channel.name}-channeltx", "files/channeltx.json"
+        transaction = f"{channel.name}-channeltx"
+        file = "files/channeltx.json"
         handoff = self.hand_over_transaction("channel-tx", transaction, creator, release.name, file, genesis)
         values = {
             "global": self.globals(creator, proxy=False),
@@ -198,7 +204,8 @@ class ChannelPlanner(FabricView):
     ) -> list[Step]:
         """Let a peer join a channel. Each organization's first peer becomes its anchor peer, in 2.2 with a
         transaction from the genesis Job."""
-        peer, channel = release.peer or "peer0", release.channel or ""
+        peer = release.peer or "peer0"
+        channel = release.channel or ""
         anchor = peer == self.of_role(organization, "peer")[0].name
         values = {
             "global": self.globals(organization, proxy=False),
@@ -214,9 +221,11 @@ class ChannelPlanner(FabricView):
             },
         }
         needs = [*made, self.step_id(organization, peer)]
-        handoffs, files = [], []
+        handoffs = []
+        files = []
         if self.syschannel and anchor:
-            transaction, file = f"{channel}-{organization.name}-anchortx", "files/anchortx.json"
+            transaction = f"{channel}-{organization.name}-anchortx"
+            file = "files/anchortx.json"
             handoff = self.hand_over_transaction("anchor-tx", transaction, organization, release.name, file, genesis)
             handoffs.append(handoff)
             needs.append(handoff.id)

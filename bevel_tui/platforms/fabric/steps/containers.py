@@ -121,7 +121,8 @@ def _change_orderer(network: Network) -> Changes:
 
 
 def _change_peer(network: Network, step: ReleaseStep) -> Changes:
-    image, environment = _choose_node_image(network, "peer"), {}
+    image = _choose_node_image(network, "peer")
+    environment = {}
     changes: Changes = {}
     if image is not None:
         environment = {"PEER_IMAGE": image, "CORE_CHAINCODE_BUILDER": str(_choose_node_image(network, "ccenv"))}

@@ -40,8 +40,11 @@ QUICK_FAILOVER = Correction(
 RESTART_AFTER_HANG = Correction("fabric-liveness", "A peer or an orderer that hangs is never restarted.")
 ISTIO_PORTS = Correction("fabric-istio-ports", "Istio's sidecars reset TLS connections to peers and orderers.")
 
-_CA, _ORDERER, _PEER = "fabric-ca-server", "fabric-orderernode", "fabric-peernode"
-_CONSOLE, _SERVER = "fabric-operations-console", "fabric-external-chaincode"
+_CA = "fabric-ca-server"
+_ORDERER = "fabric-orderernode"
+_PEER = "fabric-peernode"
+_CONSOLE = "fabric-operations-console"
+_SERVER = "fabric-external-chaincode"
 
 _WITHOUT_KEYS = ContainerChange(removed_mounts=("certificates",))
 _WITH_TLS_KEY = replace(

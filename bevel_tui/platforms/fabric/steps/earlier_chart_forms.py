@@ -88,7 +88,8 @@ def _list_older_forms(
 
 def _make_first_node_form(chart: str, chart_values: Mapping[str, Any], patches: tuple[str, ...]) -> EarlierForm:
     values = {key: value for key, value in chart_values.items() if key != "healthCheck"}
-    certs, organization_data = values["certs"], values["certs"]["orgData"]
+    certs = values["certs"]
+    organization_data = values["certs"]["orgData"]
     address = organization_data["caAddress"]
     values["certs"] = {**certs, "orgData": {**organization_data, "caAddress": address.removesuffix(":443")}}
     reasons = []

@@ -46,7 +46,8 @@ def _adapt_step(step: Step, genesis: ReleaseStep, later: Sequence[str], network:
     """A step of a new network, as the running one needs it. `later` are the channels that are not in its first genesis."""
     if step.id == genesis.id:
         return _as_founded(genesis, later, past)
-    if (channel := _channel_of(step, later)) is not None:
+    channel = _channel_of(step, later)
+    if channel is not None:
         genesis_id = release_id(genesis.cluster, str(genesis.namespace), f"genesis-{channel}")
         return replace(step, needs=tuple(genesis_id if need == genesis.id else need for need in step.needs))
     if isinstance(step, ReleaseStep):

@@ -83,7 +83,8 @@ class Organizations(FabricView):
 
     def ca_login(self, organization: Organization) -> tuple[str, str | SecretValue]:
         """The CA's first administrator, and the text for its password in the charts' scripts."""
-        user, secret = password_names.ca_admin_name(organization), fabric_roles(organization).ca_admin
+        user = password_names.ca_admin_name(organization)
+        secret = fabric_roles(organization).ca_admin
         if organization.is_closed:
             return user, f"${{{password_names.CA_ADMIN_VARIABLE}}}"
         return user, f"{user}pw" if secret is None else release_steps.secret_reference(secret, url=True)
@@ -179,7 +180,8 @@ class Organizations(FabricView):
     def peer(
         self, organization: Organization, release: NamedRelease, before: list[ReleaseStep], handoff: HandoffStep | None
     ) -> ReleaseStep:
-        namespace, roles = self.namespace(organization), fabric_roles(organization)
+        namespace = self.namespace(organization)
+        roles = fabric_roles(organization)
         first = len(before) == 1
         needs = list(self.enrolment_needs(organization, before))
         if release.index > 0:  # its gossip starts at peer0
@@ -260,7 +262,8 @@ class Organizations(FabricView):
                 "external_url_suffix": self.suffix(organization),
             },
         }
-        if placed := shared_chart_values.placement_values(self.network):
+        placed = shared_chart_values.placement_values(self.network)
+        if placed:
             values["global"] = {"placement": placed}
         # HAProxy terminates its TLS with its own certificate: the chart names no Secret, and the console uses plain HTTP
         protocol, probe = ("https", "tls") if self.exposed else ("tcp", "tcp")

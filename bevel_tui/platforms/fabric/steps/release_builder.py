@@ -313,9 +313,11 @@ class FabricView:
         self, organization: Organization, release: NamedRelease, what: str, port: int, **fields: Any
     ) -> Endpoint:
         """The endpoint for a port of a release's Service. At a gateway, ``ops`` and ``proxy`` have hosts of their own."""
-        name, namespace = "ca" if release.role == "ca" else release.name, self.namespace(organization)
+        name = "ca" if release.role == "ca" else release.name
+        namespace = self.namespace(organization)
         label = f"{name}-{what}" if what in ("ops", "proxy") else name
-        public_host, public_port = f"{label}.{namespace}.{self.suffix(organization)}", 80 if what == "ops" else 443
+        public_host = f"{label}.{namespace}.{self.suffix(organization)}"
+        public_port = 80 if what == "ops" else 443
         inner_host = f"{name}.{namespace}"
         if not has_short_names(self.network):  # certificates have both forms, but not the one that ends in `svc`
             inner_host += f".{choose_service_suffix(self.network)}"

@@ -7,7 +7,8 @@ from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
 from bevel_tui.platforms.substrate.expected_objects import BASE58_WITH_JQ, MOUNTED_KEYS, SUDO_IN_SECRET
 from bevel_tui.records.patches import Row
 
-CLOSED, PLACED = "closed", "placed"
+CLOSED = "closed"
+PLACED = "placed"
 
 BY_CHART: dict[str, tuple[Row, ...]] = {
     "substrate-key-gen": ((POD_PLACEMENT, PLACED),),

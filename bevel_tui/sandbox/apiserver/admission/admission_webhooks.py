@@ -61,7 +61,8 @@ def _rule_matches(rule: Object, kind: Kind, operation: str) -> bool:
 
 def _find_absence_reason(store: Store, service: JsonView) -> str:
     """The reason why a webhook's Service cannot be reached. Empty if an endpoint is ready."""
-    namespace, name = service["namespace"], service["name"]
+    namespace = service["namespace"]
+    name = service["name"]
     if store.get("services", namespace, name) is None:
         return f'service "{name}" not found'
     for endpoint_slice in map(KubeObject, store.collection("endpointslices.discovery.k8s.io").all(namespace)):

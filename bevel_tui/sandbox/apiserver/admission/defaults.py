@@ -142,7 +142,8 @@ def _job_identity(obj: MutableObject, old: MutableObject | None) -> None:
         return
     if spec.get("manualSelector"):
         return
-    uid, name = obj["metadata"]["uid"], obj["metadata"]["name"]
+    uid = obj["metadata"]["uid"]
+    name = obj["metadata"]["name"]
     labels = spec["template"]["metadata"].setdefault("labels", {})
     labels |= {
         "batch.kubernetes.io/controller-uid": uid,

@@ -52,7 +52,8 @@ def _claim_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     if KubeObject(old).phase == "Bound":
         changing |= {"resources", "volumeAttributesClassName"}
     old_volume, new_volume = (JsonView(claim).text("spec", "volumeName") for claim in (old, new))
-    old_spec, new_spec = _spec_without(old, changing), _spec_without(new, changing)
+    old_spec = _spec_without(old, changing)
+    new_spec = _spec_without(new, changing)
     if "storageClassName" not in old_spec:  # a default that came later (KEP-3333)
         new_spec.pop("storageClassName", None)
     if old_spec == new_spec and (not old_volume or old_volume == new_volume):

@@ -122,7 +122,8 @@ SYSTEM = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_00
 
 def resolve_priority(store: Store, pod: MutableObject) -> None:
     """Set a new pod's priority in place. Raises Refusal(403) if its class does not exist."""
-    spec, name = pod["spec"], pod["metadata"].get("name", "")
+    spec = pod["spec"]
+    name = pod["metadata"].get("name", "")
     class_name = spec.get("priorityClassName")
     if class_name:
         priority_class = store.get(_CLASSES, None, class_name)

@@ -68,7 +68,8 @@ _SECCOMP = frozenset({"RuntimeDefault", "Localhost"})
 def check_pod(store: Store, pod: MutableObject) -> None:
     """Raise Refusal(403) for a new pod that violates the level of its namespace."""
     labels = KubeObject(store.get("namespaces", None, pod["metadata"]["namespace"])).labels
-    level, version = labels.get(_ENFORCE, "privileged"), labels.get(f"{_ENFORCE}-version", "latest")
+    level = labels.get(_ENFORCE, "privileged")
+    version = labels.get(f"{_ENFORCE}-version", "latest")
     if level not in {"baseline", "restricted"}:
         return
     violation_texts = [
@@ -120,7 +121,8 @@ def _describe_names(noun: str, names: list[str]) -> str:
 def _name_setters(spec: MutableObject, is_forbidden: Callable[[JsonView], bool]) -> str:
     """Those with a forbidden security context, as in messages: ``pod and container "a"``. Empty if there are none."""
     setters = ["pod"] if is_forbidden(_pod_context(spec)) else []
-    if names := [name for name, context in _security_contexts(spec) if is_forbidden(context)]:
+    names = [name for name, context in _security_contexts(spec) if is_forbidden(context)]
+    if names:
         setters.append(_describe_names("container", names))
     return " and ".join(setters)
 
@@ -189,11 +191,14 @@ def _check_escalation(spec: MutableObject) -> Violation | None:
 
 
 def _all_dropped(spec: MutableObject) -> Violation | None:
-    keeping_containers, adding, added = [], [], set()
+    keeping_containers = []
+    adding = []
+    added = set()
     for name, context in _security_contexts(spec):
         if "ALL" not in context.texts("capabilities", "drop"):
             keeping_containers.append(name)
-        if more := set(context.texts("capabilities", "add")) - {"NET_BIND_SERVICE"}:
+        more = set(context.texts("capabilities", "add")) - {"NET_BIND_SERVICE"}
+        if more:
             adding.append(name)
             added |= more
     messages = []
@@ -215,7 +220,8 @@ def _volume_types(spec: MutableObject) -> Violation | None:
 
 
 def _not_root(spec: MutableObject) -> Violation | None:
-    if setters := _name_setters(spec, lambda context: context.get("runAsNonRoot") is False):
+    setters = _name_setters(spec, lambda context: context.get("runAsNonRoot") is False)
+    if setters:
         return "runAsNonRoot != true", f"{setters} must not set securityContext.runAsNonRoot=false"
     if _pod_context(spec).get("runAsNonRoot"):
         return None

@@ -23,7 +23,8 @@ def check_body(kind: Kind, obj: Object) -> list[Cause]:
 
 def _check_workload(obj: KubeObject) -> list[Cause]:
     workload = Workload(obj)
-    template, pod = workload.template, workload.pod_spec
+    template = workload.template
+    pod = workload.pod_spec
     causes = _not_negative(obj.spec, "spec", "replicas", "minReadySeconds", "revisionHistoryLimit")
     selector = obj.spec.part("selector")
     if not selector:

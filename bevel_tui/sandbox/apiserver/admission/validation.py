@@ -103,7 +103,8 @@ def _build_type_cause(path: str, value: object, kind: str) -> Cause:
 
 
 def _check_length(path: str, value: str | list[object], schema: dict[str, Any], measure: str) -> list[Cause]:
-    low, high = schema.get(f"min{measure}"), schema.get(f"max{measure}")
+    low = schema.get(f"min{measure}")
+    high = schema.get(f"max{measure}")
     noun = "chars long" if measure == "Length" else "items"
     if low is not None and len(value) < low:
         value_text = value if isinstance(value, str) else json.dumps(value)

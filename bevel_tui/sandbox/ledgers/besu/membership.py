@@ -60,10 +60,12 @@ async def announce(context: PodContext) -> None:
 
 async def _list_nodes(context: PodContext) -> list[Node]:
     known = json.loads(await _read_text(context, context.env["KNOWN"], NODES_KEY, "[]"))
-    wanted, others = [], []
+    wanted = []
+    others = []
     for source in json.loads(context.env["SOURCES"]):
         announced = {node["name"]: node for node in json.loads(context.env[source["variable"]] or "[]")}
-        if missing := [name for name in source["hosts"] if name not in announced]:
+        missing = [name for name in source["hosts"] if name not in announced]
+        if missing:
             raise context.fail(f"jq: error: no organization has announced {', '.join(missing)}")
         wanted += [{**announced.pop(name), "isWanted": True} for name in source["hosts"]]
         others += [{**node, "enode": None} for node in announced.values()]
@@ -88,7 +90,9 @@ async def _store_nodes(context: PodContext, nodes: list[Node], pending: list[Nod
 
 async def admit(context: PodContext) -> None:
     """Let the organization's nodes connect and vote, until the validators are those of the preset."""
-    nodes, urls, vote = await _list_nodes(context), context.env["URLS"].split(), context.env.get("VOTE_METHOD")
+    nodes = await _list_nodes(context)
+    urls = context.env["URLS"].split()
+    vote = context.env.get("VOTE_METHOD")
     stored = None
     while True:
         answers = (_call(context, url, context.env["LIST_METHOD"], "latest") for url in urls)

@@ -37,7 +37,8 @@ async def genesis(context: PodContext) -> None:
     consensus = programs.read_consensus(context, "qbft", "ibft", "ibft2", "clique")
     keys = [new_key() for _ in range(read_number(context, "validators", 4))]
     document = _make_genesis(context, consensus, keys)
-    if additions := re.search(r"--argjson additions '([^']*)'", context.args):
+    additions = re.search(r"--argjson additions '([^']*)'", context.args)
+    if additions:
         _merge_objects(document, json.loads(additions[1]))
     context.log("Creating bootnodes configmap in k8s ...")
     await context.write("ConfigMap", "besu-bootnodes", {"bootnodes-json": "[]\n"})
@@ -230,7 +231,8 @@ async def start(context: PodContext) -> None:
 
 async def confirm_rules(context: PodContext) -> None:
     """confirm_rules.sh: confirm a change of the rules in time, and wait for it. The sandbox skips the wait when all nodes have the confirmation."""
-    ledger, secret = context.world.ledger(Ledger), context.env["SECRET"]
+    ledger = context.world.ledger(Ledger)
+    secret = context.env["SECRET"]
     if await context.read("Secret", secret, quiet=True) is None:
         if ledger.rule_clock.has_passed(int(context.env["CONFIRM_BY"])):
             raise context.fail("Error: the nodes have restarted too late for this change of the rules.")
@@ -247,7 +249,8 @@ def _has_changed(context: PodContext, ledger: Ledger, address: str) -> bool:
     node = None if component is None else ledger.node(component.site, component.pod)
     if node is None:
         return False
-    moment, secret = int(context.env["CHANGE_TIME"]), context.env["SECRET"]
+    moment = int(context.env["CHANGE_TIME"])
+    secret = context.env["SECRET"]
     others = [other for other in ledger.nodes() if other.chain == node.chain and secret in str(other.pod["spec"])]
     if all(other.site.view.get("Secret", other.pod["metadata"]["namespace"], secret) for other in others):
         ledger.skip_to(moment)

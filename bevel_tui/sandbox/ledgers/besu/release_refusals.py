@@ -20,8 +20,10 @@ _REMOVED_OPTIONS = {
     "privacy-url": (25, 6, 0),
     "miner-enabled": (25, 12, 0),
 }
-_NO_PRIVACY_APIS, _NO_CLIQUE = (25, 7, 0), (26, 4, 0)
-_BONSAI_DEFAULT, _NEW_METADATA = (24, 3, 0), (24, 5, 1)
+_NO_PRIVACY_APIS = (25, 7, 0)
+_NO_CLIQUE = (26, 4, 0)
+_BONSAI_DEFAULT = (24, 3, 0)
+_NEW_METADATA = (24, 5, 1)
 
 
 class BesuDatabases(dict[str, tuple[str, Version]]):

@@ -37,7 +37,8 @@ class Branch:
         """Let the validators start or stop."""
         if making != self.making:
             self.made = self.newest(now, period)
-            self.making, self.changed = making, now
+            self.making = making
+            self.changed = now
 
     def of(self, number: int) -> Branch:
         """The branch in which block `number` was made."""
@@ -73,14 +74,16 @@ class Blocks:
             branch, _ = self.copy(volume)
             self.copies[volume] = (branch, int(branch.newest(now, self.period)))
         growing_branches = {branch for branch, _ in self.copies.values() if branch.making}
-        self.front, active = frozenset(), None
+        self.front = frozenset()
+        active = None
         for volumes, makes in groups:
             branch, newest = max((self.copy(volume) for volume in volumes), key=lambda copy: copy[1])
             if makes:
                 if int(branch.newest(now, self.period)) > newest:  # only nodes elsewhere have the later blocks
                     self._forks += 1
                     branch = Branch(f"/{self._forks}", branch, newest, float(newest))
-                self.front, active = volumes, branch
+                self.front = volumes
+                active = branch
             self.copies.update(dict.fromkeys(volumes, (branch, newest)))
         for branch in growing_branches - {active}:
             branch.turn(False, now, self.period)

@@ -34,11 +34,13 @@ NODE_CONF = "/opt/corda/etc/node.conf"
 DAYS = 30
 #: validity in days of the certificates of the services' database, and of a node's first one
 _YEAR = 365
-_TRIES, _PAUSE = 10, 5.0
+_TRIES = 10
+_PAUSE = 5.0
 #: seconds after which a patched notary repeats its registration
 _NOTARY_PAUSE = 10.0
 #: number of repeated requests for the truststore by the patched hook, and the seconds between them
-_DOWNLOADS, _DOWNLOAD_PAUSE = 59, 5.0
+_DOWNLOADS = 59
+_DOWNLOAD_PAUSE = 5.0
 
 
 def certificate_subject(context: PodContext, file: str) -> str:
@@ -103,7 +105,8 @@ async def network_keys(context: PodContext) -> None:
     days = certificate_days(context, "cordanetworkmap.pem")
     network_map, _ = issue_certificate(make_subject("", "Network Map"), (), root, root_key, days, age=age)
     # in an older network, the certificates of the database were renewed each year
-    name, age = make_subject(certificate_subject(context, "mongoCA.crt")), age % _YEAR
+    name = make_subject(certificate_subject(context, "mongoCA.crt"))
+    age = age % _YEAR
     database_ca, database_ca_key = create_authority(name, (), _YEAR, age=age)
     database, database_key = issue_certificate(name, (), database_ca, database_ca_key, _YEAR, age=age)
     data = {
@@ -232,8 +235,10 @@ async def register(context: PodContext, truststore: bytes, key: str = "") -> Non
 
     Raises Unreachable with Corda's error message.
     """
-    url, name = read_setting(context, "doormanURL"), read_setting(context, "myLegalName")
-    if problem := find_name_problem(name):
+    url = read_setting(context, "doormanURL")
+    name = read_setting(context, "myLegalName")
+    problem = find_name_problem(name)
+    if problem:
         raise Unreachable(
             "Error(s) while parsing node configuration:\n"
             f'\t- for path: "myLegalName": value does not comply with CordaX500Name specification ({problem})'
@@ -284,7 +289,8 @@ def _digest_key(context: PodContext) -> str:
 
 async def publish(context: PodContext) -> None:
     """Read the network's parameters and publish the node, as at each start. Raises ContainerFailed."""
-    url, name = read_setting(context, "networkMapURL"), read_setting(context, "myLegalName")
+    url = read_setting(context, "networkMapURL")
+    name = read_setting(context, "myLegalName")
     addresses = [read_setting(context, "p2pAddress"), read_setting(context, "additionalP2PAddresses")]
     body = json.dumps({"legalName": name, "addresses": addresses, "key": _digest_key(context)}).encode()
     try:
@@ -322,7 +328,8 @@ async def _start_java(context: PodContext) -> None:
     """Wait until the node listens. The kubelet kills it if the probes of its container allow less time."""
     container = next(each for each in context.pod["spec"]["containers"] if each["name"] == context.container)
     needed = allowed = context.world.ledger(Zones).start_seconds
-    if probe := container.get("startupProbe") or container.get("livenessProbe"):
+    probe = container.get("startupProbe") or container.get("livenessProbe")
+    if probe:
         repetitions = probe.get("failureThreshold", 3) - 1
         allowed = probe.get("initialDelaySeconds", 0) + repetitions * probe.get("periodSeconds", 10)
     await context.world.clock.sleep(min(needed, allowed))

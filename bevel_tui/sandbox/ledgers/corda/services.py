@@ -95,7 +95,8 @@ def _answer_doorman(
     if method != "POST":
         return HttpAnswer(405, b"Method Not Allowed\n")
     request = json.loads(body)
-    name, node = str(request["legalName"]), str(request["node"])
+    name = str(request["legalName"])
+    node = str(request["node"])
     root = _read_root_certificate(world, component)
     if zone.registered.setdefault((root, name), node) != node:
         return HttpAnswer(400, f"The legal name {name} is taken".encode())
@@ -145,7 +146,8 @@ async def _end_outdated_nodes(world: World, zone: CompatibilityZone) -> None:
         if notaries == zone.notaries:
             continue
         del zone.started[place]
-        if running_container := world.find_container(*place):
+        running_container = world.find_container(*place)
+        if running_container:
             running_container.end(
                 1,
                 f"Node is using network parameters with hash {_hash_parameters(notaries)} but the network map is advertising "

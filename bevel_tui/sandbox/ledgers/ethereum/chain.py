@@ -219,12 +219,15 @@ class Ledger:
 
     def update(self, genesis: str) -> Blocks:
         """The chain's blocks, after each node has got those of its peers."""
-        document, chain, tally = _parse_genesis(genesis)[0], _identify_chain(genesis), self._find_tally(genesis)
+        document = _parse_genesis(genesis)[0]
+        chain = _identify_chain(genesis)
+        tally = self._find_tally(genesis)
         blocks = self._blocks.setdefault(chain, Blocks(self.period(document)))
         known_groups = self._find_connections().groups
         if chain not in known_groups:
             known_groups[chain] = [self._describe_group(chain, nodes) for nodes in self._group_connected_nodes(chain)]
-        groups, now = known_groups[chain], self.world.clock.now()
+        groups = known_groups[chain]
+        now = self.world.clock.now()
         if blocks.front:
             newest = blocks.copy(next(iter(blocks.front)))[0].newest(now, blocks.period)
             tally.count_blocks(int(newest), {address for group in groups for address in group.addresses})
@@ -408,7 +411,8 @@ class Ledger:
         """The Unix time of a block. Its age follows from simulated time, and blocks are one period apart."""
         if number == 0:
             return int(str(_parse_genesis(node.genesis)[0].get("timestamp", "0x58ee40ba")), 16)
-        blocks, branch = self.update(node.genesis), self._find_newest_block(node)[0]
+        blocks = self.update(node.genesis)
+        branch = self._find_newest_block(node)[0]
         current_time = self.world.clock.now()
         age = (branch.newest(current_time, blocks.period) - number) * blocks.period
         return int(time.time() - age - (0.0 if branch.making else current_time - (branch.changed or current_time)))
@@ -439,7 +443,8 @@ class Ledger:
                 if peer is None or peer is node or peer_key in links[public] or peer.chain != node.chain:
                     continue
                 if self._can_dial(node, peer, match[2], int(match[3]), route) and _is_admitted(node, peer):
-                    links[public][peer_key], links[peer_key][public] = peer, node
+                    links[public][peer_key] = peer
+                    links[peer_key][public] = node
         return {public: list(peers_by_key.values()) for public, peers_by_key in links.items()}
 
     def resolve_static_peers(self, site: Site, pod: Object) -> None:
@@ -463,7 +468,8 @@ class Ledger:
     def _can_dial(self, node: SimulatedNode, other: SimulatedNode, host: str, port: int, route: _Route) -> bool:
         namespace = node.pod["metadata"]["namespace"]
         if _dials_directly(node, other) and not host.startswith("besu-node-"):
-            host, port = f"besu-node-{host.partition('.')[0]}.{namespace}", 30303
+            host = f"besu-node-{host.partition('.')[0]}.{namespace}"
+            port = 30303
         # a name is resolved for each connection, unless it had no record at the start [EnodeURLImpl.java]
         if self._resolved.get(node.pod["metadata"]["uid"], {}).get(host) == frozenset():
             return False
@@ -519,7 +525,9 @@ def answer(ledger: Ledger, component: Component, body: object) -> Any:
         return [answer(ledger, component, request) for request in body]
     if not isinstance(body, dict) or not isinstance(body.get("method"), str):
         return build_error(None, -32600, "Invalid Request")
-    node, method, params = ledger.node(component.site, component.pod), body["method"], body.get("params")
+    node = ledger.node(component.site, component.pod)
+    method = body["method"]
+    params = body.get("params")
     refuse = partial(build_error, body.get("id"))
     if node is None:
         return refuse(-32603, "Internal error")

@@ -26,7 +26,8 @@ async def _write_answer(context: PodContext, kind: str, argument: object, text: 
 
 def _choose_first(context: PodContext, front: Component, newest: int) -> tuple[int, int] | None:
     """The first and the last block to tell. None: the entry does not exist."""
-    entry, since = context.env["ENTRY"], context.env["SINCE"]
+    entry = context.env["ENTRY"]
+    since = context.env["SINCE"]
     if entry:
         if entry.startswith("0x"):
             block = _call(context, front, "eth_getBlockByHash", entry, False).get("result")
@@ -61,7 +62,9 @@ async def print_ledger(context: PodContext) -> None:
     heights: dict[int, str] = {}
     following = int(context.env["NEXT"]) if context.env["NEXT"] else None
     while True:
-        newest, front, front_address = -1, None, ""
+        newest = -1
+        front = None
+        front_address = ""
         for index, address in enumerate(context.env["NODES"].split()):
             node = context.find_component(address)
             height = "" if node is None else str(_call(context, node, "eth_blockNumber").get("result") or "")
@@ -72,7 +75,9 @@ async def print_ledger(context: PodContext) -> None:
                 heights[index] = height
                 await _write_answer(context, "height", index, height)
             if height and int(height, 16) > newest:
-                newest, front, front_address = int(height, 16), node, address
+                newest = int(height, 16)
+                front = node
+                front_address = address
         if front is not None:
             if following is None:
                 chosen = _choose_first(context, front, newest)

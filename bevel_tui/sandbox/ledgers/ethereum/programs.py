@@ -224,7 +224,8 @@ async def propose(context: PodContext) -> None:
 
 async def send_transaction(context: PodContext) -> None:
     """The pod of `pod_transaction`."""
-    env, clock = context.env, context.world.clock
+    env = context.env
+    clock = context.world.clock
 
     def call(role: str, method: str, parameter: str) -> JsonView:
         return JsonView(ask_node(context, f"http://{env[role]}", method, parameter))

@@ -53,7 +53,8 @@ def _answer_rpc(world: World, component: Component, method: str, path: str, body
 def _take_transaction(world: World, component: Component, request: Mapping[str, object]) -> Mapping[str, object]:
     ledger = world.ledger(Ledger)
     node = ledger.node(component.site, component.pod)
-    if refusal := _find_refusal(ledger, node) if node else "":
+    refusal = _find_refusal(ledger, node) if node else ""
+    if refusal:
         reply = build_error(request.get("id"), -32000, refusal)
     else:
         reply = answer(ledger, component, request)

@@ -54,7 +54,8 @@ def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
         recovery = (recovery + 1) % 2  # 27 or 28, and 37 or 38
     # fields before the receiver: nonce, gas price, gas; EIP-2930 begins with the chain's id, EIP-1559 has two prices
     nonce = signed[1] if kind else signed[0]
-    price, gas = signed[1 + kind], signed[2 + kind]
+    price = signed[1 + kind]
+    gas = signed[2 + kind]
     receiver, value, payload = signed[3 + kind : 6 + kind]
     return {
         **common,

@@ -13,7 +13,9 @@ from bevel_tui.sandbox.workloads.pod_requirements import environment
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
-PEER_PORT, ORDERER_PORT, COUCHDB_PORT = 7051, 7050, 5984
+PEER_PORT = 7051
+ORDERER_PORT = 7050
+COUCHDB_PORT = 5984
 
 
 class RunningNode(NamedTuple):
@@ -66,7 +68,8 @@ def find_quorum(world: World, channel: SimulatedChannel, orderers: Mapping[str, 
 def find_leader(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode]) -> str | None:
     """The certificate's digest of a channel's Raft leader. None if no group of connected consenters has a majority."""
     for consenter in channel.consenters.values():
-        if leader := channel.choose_leader(find_quorum(world, channel, orderers, consenter)):
+        leader = channel.choose_leader(find_quorum(world, channel, orderers, consenter))
+        if leader:
             return leader
     return None
 

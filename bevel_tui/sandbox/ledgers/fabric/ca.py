@@ -21,7 +21,8 @@ _DEFAULT_SUBJECT = "/C=GB/ST=London/L=London/O=Orderer"
 async def create_ca(context: PodContext) -> None:
     """ca-certs-init: create a self-signed CA for CA_URL in a Secret, unless it exists."""
     await vault_token(context)
-    if (ca := await context.read("Secret", CA_SECRET)) is not None:
+    ca = await context.read("Secret", CA_SECRET)
+    if ca is not None:
         context.log("CA certs already present.")
         _note_volume(context, ca.get("tls.crt", b""))
         return
@@ -76,7 +77,9 @@ class _Enrolment:
     """One run of the shared scripts against a CA, whose Secret is `ca`. Its steps raise `_CaError`."""
 
     def __init__(self, context: PodContext, ca: dict[str, bytes]) -> None:
-        self.context, self.ca_certificate, self.ca_key = context, ca["tls.crt"], ca["tls.key"]
+        self.context = context
+        self.ca_certificate = ca["tls.crt"]
+        self.ca_key = ca["tls.key"]
         self.database = find_database(context.world, self.ca_certificate)
         self.kind = context.env.get("COMPONENT_TYPE", "orderer")
         self.is_refresh = context.env.get("REFRESH_CERT_VALUE") == "true"
@@ -101,7 +104,9 @@ class _Enrolment:
 
     async def store_certificates(self) -> None:
         """Enrol the administrator, the node and the users, unless their Secrets exist."""
-        context, namespace, release = self.context, self.context.namespace, self.context.release
+        context = self.context
+        namespace = self.context.namespace
+        release = self.context.release
         admin_msp = await context.read("Secret", "admin-msp")
         if admin_msp is not None and not self.is_refresh:
             admin = admin_msp.get("admincerts", b"")
@@ -109,7 +114,8 @@ class _Enrolment:
             admin, admin_key = self._enrol(f"Admin@{namespace}", "admin")
             await self._store_msp("admin-msp", admin, admin, admin_key)
         await self._store_tls("admin-tls", f"Admin@{namespace}", "admin")
-        node, affiliation = f"{release}.{namespace}", self._read_setting("AFFILIATION")
+        node = f"{release}.{namespace}"
+        affiliation = self._read_setting("AFFILIATION")
         public_name = f"{node}.{self._read_setting('EXTERNAL_URL_SUFFIX')}"
         hosts = [node, f"{node}.svc.cluster.local", f"{release}.{affiliation}.net", public_name]
         context.log(f"Registering and enrolling {node} with csr hosts {','.join(hosts)}")
@@ -146,7 +152,8 @@ class _Enrolment:
             self.database.passwords.setdefault(name, password)
         if not self.database.accepts(name, password):
             raise _CaError(REFUSED)
-        subject, age = make_subject(self._read_setting("SUBJECT"), name, unit), self.context.world.certificate_age
+        subject = make_subject(self._read_setting("SUBJECT"), name, unit)
+        age = self.context.world.certificate_age
         certificate, key = issue_certificate(
             subject, hosts, self.ca_certificate, self.ca_key, attributes=attributes, age=age
         )

@@ -81,7 +81,8 @@ async def set_passwords(context: PodContext) -> None:
 async def _log_in(context: PodContext) -> Database | None:
     """The database of the CA that a script calls. None after a refusal, which is in the log."""
     trust = context.files.get("/keys/ca.crt", b"")
-    database, password = find_database(context.world, trust), context.text("/keys/password")
+    database = find_database(context.world, trust)
+    password = context.text("/keys/password")
     try:
         await context.connect(context.env["CA_ADDRESS"], trust, "Error: POST failure of request")
         has_certificate = not password and context.files.get("/keys/admin.crt") in database.issued
@@ -114,7 +115,8 @@ async def list_certificates(context: PodContext) -> None:
 
 async def revoke_certificates(context: PodContext) -> None:
     """``renewal/revocation_job.sh``."""
-    if (database := await _log_in(context)) is not None:
+    database = await _log_in(context)
+    if database is not None:
         for task in context.arguments:
             _revoke_subject(context, database, *task.split(" ", 1))
     context.log(f"{MARK} end")

@@ -169,7 +169,8 @@ def _read_definition(context: PodContext, channel: SimulatedChannel) -> Simulate
             parse_policy(policy)
         except ValueError:
             raise context.fail(f"Error: invalid signature policy: {policy}") from None
-    version, sequence = context.env.get("CHAINCODE_VERSION", ""), int(context.env.get("CHAINCODE_SEQUENCE", "1"))
+    version = context.env.get("CHAINCODE_VERSION", "")
+    sequence = int(context.env.get("CHAINCODE_SEQUENCE", "1"))
     if read_sequence_lines()[0] in context.args:
         current = channel.committed.get(context.env.get("CHAINCODE_NAME", ""))
         sequence = 1 if current is None else current.sequence + (current.version != version)
@@ -179,7 +180,8 @@ def _read_definition(context: PodContext, channel: SimulatedChannel) -> Simulate
 
 async def approve(context: PodContext) -> None:
     """approvechaincode: approve a definition for the package at the organization's peer."""
-    name, label = context.env.get("CHAINCODE_NAME", ""), _package_label(context)
+    name = context.env.get("CHAINCODE_NAME", "")
+    label = _package_label(context)
     peer = await _connect_own_peer(context)
     channel = _find_channel(context, peer)
     definition = _read_definition(context, channel)
@@ -293,7 +295,8 @@ async def invoke(context: PodContext) -> None:
     if not definition.init_required:
         raise context.fail(f"{failed}\"chaincode '{name}' does not require initialization but called as init\"")
     for _, peer in endorsers:
-        if problem := find_launch_problem(context.world, name, definition, peer):
+        problem = find_launch_problem(context.world, name, definition, peer)
+        if problem:
             raise context.fail(f'{failed}"error in simulation: {problem}"')
     if channel.initialized.get(name) == definition.sequence:
         refused = f"{failed}\"chaincode '{name}' is already initialized but called as init\""

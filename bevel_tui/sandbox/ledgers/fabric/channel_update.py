@@ -18,7 +18,8 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 async def update(context: PodContext) -> None:
     """channel-update, and the object that `keep` stores afterwards."""
-    name, member = context.env.get("CHANNEL_NAME", ""), context.env.get("MEMBER", "")
+    name = context.env.get("CHANNEL_NAME", "")
+    member = context.env.get("MEMBER", "")
     joins = context.env.get("JOINS") == "true"
     require_msp(context, "/crypto/msp", "error getting endorser client for channel")
     admin = digest(context.files["/crypto/msp/signcerts/server.crt"])
@@ -29,7 +30,8 @@ async def update(context: PodContext) -> None:
         return
     channel = await channel_of(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
     orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
-    if leaver := context.env.get("ORDERER_NAME", ""):
+    leaver = context.env.get("ORDERER_NAME", "")
+    if leaver:
         orderer = next((address for address in channel.consenters if address.startswith(f"{leaver}.")), leaver)
     batch_values = json.loads(context.env.get("BATCH", "{}")).values()
     batch = {key: item for value in batch_values for key, item in value["value"].items()}
@@ -74,7 +76,8 @@ def _make_change(context: PodContext, member: str, orderer: str, joins: bool) ->
         raise context.fail(f"jq: Bad JSON in --slurpfile new {file}: Could not open {file}", 2) from None
     if defined.get("organization") != member:
         raise context.fail("configtxlator: error: Error computing update: no differences detected")
-    host, port = context.env.get("ANCHOR_HOST", ""), context.env.get("ANCHOR_PORT", "")
+    host = context.env.get("ANCHOR_HOST", "")
+    port = context.env.get("ANCHOR_PORT", "")
     if not host or not port.isdigit():
         raise context.fail("jq: invalid JSON text passed to --argjson", 2)
     return {"admin": defined["admin"], "authority": defined.get("authority", ""), "anchor": f"{host}:{port}"}
@@ -89,7 +92,9 @@ def _read_update(context: PodContext, handed: bytes) -> dict[str, Any]:
 def _submit_update(context: PodContext, channel: SimulatedChannel, document: dict[str, Any]) -> None:
     """Accept an update like an orderer: it must be based on the present configuration and signed by more than half of
     the concerned organizations."""
-    name, member, orderer = document["channel"], document["member"], document["orderer"]
+    name = document["channel"]
+    member = document["member"]
+    orderer = document["orderer"]
     refused = f"Error: got unexpected status: BAD_REQUEST -- error applying config update to existing channel '{name}'"
     batch = document["batch"]
     group = f"/Channel/{'Orderer' if orderer or batch else 'Application'}"
@@ -119,7 +124,8 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
 
 def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[str]:
     """Change the channel, and return the changed parts of its configuration."""
-    if batch := document["batch"]:
+    batch = document["batch"]
+    if batch:
         channel.batch |= batch
         return sorted({"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in batch})
     channel.sequence += 1

@@ -128,7 +128,8 @@ async def anchor(context: PodContext) -> None:
 def _anchor_transaction(context: PodContext) -> None:
     """2.2: the genesis Job has created the update, which is mounted as a file."""
     transaction = decode_transaction(context, "anchors.tx.json")
-    name, member = context.env.get("CHANNEL_NAME"), context.env.get("CORE_PEER_LOCALMSPID")
+    name = context.env.get("CHANNEL_NAME")
+    member = context.env.get("CORE_PEER_LOCALMSPID")
     if transaction.get("organization") != member:
         raise context.fail(
             "Error: got unexpected status: BAD_REQUEST -- error applying config update to existing channel "

@@ -74,7 +74,8 @@ def _open_channel(world: World, component: Component, name: str, creator: bytes,
 def _read_call(world: World, component: Component, signed: bytes, proposal_payload: bytes) -> _Call:
     """The call in a signed proposal or transaction; both begin with the same header. Raises GrpcError."""
     header = read_bytes(signed, 1, 1)
-    creator, channel_name = read_bytes(header, 2, 1), read_text(header, 1, 4)
+    creator = read_bytes(header, 2, 1)
+    channel_name = read_text(header, 1, 4)
     channel = _open_channel(world, component, channel_name, creator, signed)
     specification = read_bytes(proposal_payload, 1, 1)
     name = read_text(specification, 2, 2)
@@ -103,7 +104,8 @@ def _find_peers(
         is_hung = world.active_faults.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT)
         if is_hung or (targets and msp not in targets):
             continue
-        if problem := _find_lookup_error(world, component, node) or _simulate_call(world, call, peer, node):
+        problem = _find_lookup_error(world, component, node) or _simulate_call(world, call, peer, node)
+        if problem:
             refusals.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, problem)))
         else:
             peers.setdefault(msp, peer)
@@ -253,7 +255,8 @@ def report_status(world: World, component: Component, signed: bytes) -> bytes:
 
 
 def _count_call(name: str, method: _Method, world: World, component: Component, request: bytes) -> bytes:
-    counters, code = world.ledger(Ledgers).counters[component.pod["metadata"]["uid"]], "OK"
+    counters = world.ledger(Ledgers).counters[component.pod["metadata"]["uid"]]
+    code = "OK"
     labels = f'method="{name}",service="gateway_Gateway"'
     counters[f"grpc_server_unary_requests_received{{{labels}}}"] += 1
     try:

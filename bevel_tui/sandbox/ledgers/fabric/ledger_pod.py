@@ -15,7 +15,9 @@ from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodCont
 from bevel_tui.tasks import gather_or_stop
 
 #: seconds between two looks at a channel, at a peer and at metrics
-_PAUSE, _PEER_PAUSE, _METRICS_PAUSE = 0.25, 2.0, 5.0
+_PAUSE = 0.25
+_PEER_PAUSE = 2.0
+_METRICS_PAUSE = 5.0
 
 
 async def simulate(context: PodContext) -> None:
@@ -83,10 +85,12 @@ async def _follow_channel(context: PodContext, name: str, first: str) -> None:
 async def _print_blocks(context: PodContext, name: str, first: str) -> None:
     answer = await _await_peer(context, name)
     await _write_height(context, name, answer)
-    newest, number = answer.height - 1, int(first)
+    newest = answer.height - 1
+    number = int(first)
     if number < 0:
         number = max(0, answer.height + number)
-        if since := context.env["SINCE"]:
+        since = context.env["SINCE"]
+        if since:
             times = [_read_transaction(name, answer.channel, i)["time"] for i in range(answer.height)]
             number = next((i for i, time in enumerate(times) if time >= since), answer.height)
     while True:

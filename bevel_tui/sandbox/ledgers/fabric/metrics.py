@@ -17,7 +17,8 @@ from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 def metrics_page(world: World, component: Component) -> str | None:
     """The text at /metrics. None if the component's configuration names no provider, because Fabric then has no such
     page."""
-    site, pod = component.site, component.pod
+    site = component.site
+    pod = component.pod
     settings = RunningNode(site, pod).read_settings()
     if "prometheus" not in (settings.get("CORE_METRICS_PROVIDER"), settings.get("ORDERER_METRICS_PROVIDER")):
         return None

@@ -142,5 +142,6 @@ def _end_orderer(world: World, orderer: str, channel: SimulatedChannel) -> None:
     if node is None:
         return
     meta = node.pod["metadata"]
-    if container := world.find_container(node.site.name, meta["namespace"], meta["name"], "fabric-orderer"):
+    container = world.find_container(node.site.name, meta["namespace"], meta["name"], "fabric-orderer")
+    if container:
         container.end(2, *_panic_lines(channel))

@@ -54,7 +54,8 @@ def refuse_first(program: Program) -> Program:
     """The program, which ends at once if `find_refusal` has a reason."""
 
     async def run(context: PodContext) -> None:
-        if refusal := find_refusal(context.pod["spec"], context.container, context.env):
+        refusal = find_refusal(context.pod["spec"], context.container, context.env)
+        if refusal:
             raise context.fail(refusal)
         await program(context)
 

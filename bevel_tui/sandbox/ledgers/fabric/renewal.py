@@ -59,7 +59,8 @@ async def _enrol_again(
 
 
 async def _check_node(context: PodContext, host: str, port: str, fingerprint: str, channels: str) -> str:
-    state, channel_states = "silent", list[dict[str, int | str]]()
+    state = "silent"
+    channel_states = list[dict[str, int | str]]()
     for _ in range(PATIENCE // 2):
         component = context.find_component(f"{host}:{port}")
         state, channel_states = _node_state(context, component, fingerprint, channels == "channels")
@@ -120,7 +121,8 @@ async def _change_channel(context: PodContext, channel: SimulatedChannel | None,
     old, new = (hash_text(base64.b64decode(context.env[key])) for key in ("OLD", "NEW"))
     kind = next(kind for kind, change in CHANGES.items() if change in context.env["CHANGE"])
     if kind == "revoke":
-        lists, wanted = channel.revocations.setdefault(msp, set()), set(json.loads(context.text(context.env["LISTS"])))
+        lists = channel.revocations.setdefault(msp, set())
+        wanted = set(json.loads(context.text(context.env["LISTS"])))
         has_changed = not wanted <= lists
         lists |= wanted
         for text in lists:

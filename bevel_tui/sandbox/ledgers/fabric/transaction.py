@@ -22,7 +22,8 @@ _LIFECYCLE = SimulatedDefinition("syscc", 1, False, "")
 
 async def simulate(context: PodContext) -> None:
     """Print the same lines as the script."""
-    name, channel_name = context.env["CHAINCODE"], context.env["CHANNEL"]
+    name = context.env["CHAINCODE"]
+    channel_name = context.env["CHANNEL"]
     try:
         for line in await _send_transaction(context, name, channel_name):
             context.log(f"{MARK} {line}")
@@ -31,7 +32,8 @@ async def simulate(context: PodContext) -> None:
 
 
 async def _send_transaction(context: PodContext, name: str, channel_name: str) -> list[str]:
-    world, peers = context.world, dict[str, str]()
+    world = context.world
+    peers = dict[str, str]()
     require_msp(context, context.env["CORE_PEER_MSPCONFIGPATH"], "error getting default signer")
     fetched = await _fetch_authorities(context, channel_name) if context.env["MSP_IDS"] else {}
     for endorser in context.env["ENDORSERS"].split():
@@ -56,7 +58,8 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
     endorsers = [identify_node(world, peer, blocks.PEER_PORT)[0] for peer in peers.values()]
     if not is_endorsed(channel, definition, endorsers):
         raise context.fail("transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
-    begun, number = world.clock.now(), channel.height
+    begun = world.clock.now()
+    number = channel.height
     arguments = json.loads(context.env["CALL"] or context.env["METADATA"])["Args"]
     transaction = write_call(context, channel, name, arguments, version=definition.version, endorsers=peers.values())
     await world.clock.sleep(1.0)

@@ -14,7 +14,8 @@ from bevel_tui.sandbox.workloads.service_backends import of_pod
 
 async def start_peer(context: PodContext) -> None:
     """The start of a peer."""
-    ledgers, peer = context.world.ledger(Ledgers), certificate_of(context, blocks.PEER_PORT)
+    ledgers = context.world.ledger(Ledgers)
+    peer = certificate_of(context, blocks.PEER_PORT)
     ledgers.settings[context.pod["metadata"]["uid"]] = context.env
     if peer is None or not is_empty(context, peer):
         return
@@ -49,5 +50,6 @@ def is_empty(context: PodContext, node: str) -> bool:
     if claim is None:
         return False
     volumes = context.world.ledger(Ledgers).volumes
-    former, volumes[node] = volumes.get(node), str(claim["metadata"]["uid"])
+    former = volumes.get(node)
+    volumes[node] = str(claim["metadata"]["uid"])
     return former not in {None, volumes[node]} and not is_restored(view, context.pod, claim)

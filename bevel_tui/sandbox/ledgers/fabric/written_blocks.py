@@ -16,7 +16,8 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext, find_file
 from bevel_tui.sandbox.workloads.service_backends import of_pod
 from bevel_tui.sandbox.workloads.shared_state import World
 
-_CALL, _CONFIG = 3, 1
+_CALL = 3
+_CONFIG = 1
 
 
 def write_call(
@@ -160,7 +161,8 @@ def identify_node(world: World, node: str, port: int) -> tuple[str, bytes]:
     running = blocks.running_nodes(world, port).get(node)
     if running is None:
         return "", b""
-    settings, component = running.read_settings(), of_pod(world, running.site, running.pod, port)
+    settings = running.read_settings()
+    component = of_pod(world, running.site, running.pod, port)
     msp = settings.get("CORE_PEER_LOCALMSPID") or settings.get("ORDERER_GENERAL_LOCALMSPID") or ""
     return msp, (component.certificate if component is not None else None) or b""
 

@@ -41,7 +41,8 @@ def new_identity(name: str) -> IndyIdentity:
     verify = Ed25519PrivateKey.from_private_bytes(seed.encode()).public_key().public_bytes_raw()
     public = curve_public(verify)
     secret = _clamp_key(hashlib.sha512(seed.encode()).digest()[:32])
-    did, verkey = encode(verify[:16]), encode(verify)
+    did = encode(verify[:16])
+    verkey = encode(verify)
     bls = encode(secrets.token_bytes(_BLS_BYTES))
     values_by_suffix: dict[str, dict[str, str]] = {
         "identity-private": {"seed": seed},

@@ -81,7 +81,8 @@ async def keys(context: PodContext) -> None:
         if _INJECTION.search(name):
             raise context.fail("ValueError: Invalid input. Detected potential SQL injection attempt.")
         secret_texts = {secret: format_json(value) for secret, value in new_identity(name).secrets.items()}
-        patched, unfinished = "keysToWrite" in context.args, f"{name}-unfinished"
+        patched = "keysToWrite" in context.args
+        unfinished = f"{name}-unfinished"
         if patched:
             secret_texts = await _keys_to_write(context, name, secret_texts, unfinished)
         for secret, text in secret_texts.items():
@@ -133,10 +134,12 @@ async def genesis(context: PodContext) -> None:
         context.log(person[0].removeprefix('echo "').removesuffix('"'))
         key_data = await context.read("ConfigMap", f"{name}-keys") or {}
         public = {key: value.decode().strip().strip('"') for key, value in key_data.items()}
-        did, verkey = public.get("did", ""), public.get("verkey", "")
+        did = public.get("did", "")
+        verkey = public.get("verkey", "")
         if person["role"] == "Trustee":
             metadata = {"from": first} if first else {}
-            first, trustee = first or did, did
+            first = first or did
+            trustee = did
             domain.append(_format_nym(name, did, verkey, "0", metadata, len(domain) + 1))
             continue
         domain.append(_format_nym(name, did, verkey, "2", {"from": trustee}, len(domain) + 1))
@@ -192,7 +195,8 @@ def _format_node(
         "node_port": ports["node_port"],
         "services": ["VALIDATOR"],
     }
-    node, author = {"data": data, "dest": public.get("verkey", "")}, {"from": public.get("did", "")}
+    node = {"data": data, "dest": public.get("verkey", "")}
+    author = {"from": public.get("did", "")}
     # the hash of the name as echo prints it, with the line end
     identity = hashlib.sha256(f"{name}\n".encode()).hexdigest()
     return format_json(build_transaction("0", node, author, seqNo=number, txnId=identity))
@@ -275,7 +279,8 @@ def _list_founding_nodes(text: str) -> dict[str, PoolNode]:
     """The nodes in a genesis file, by alias."""
     founding_nodes = {}
     for entry in parse_transactions(text):
-        if alias := _read_alias(entry):
+        alias = _read_alias(entry)
+        if alias:
             data = entry["txn"]["data"]
             node, client = (
                 (str(data["data"][f"{side}_ip"]), int(data["data"][f"{side}_port"])) for side in ("node", "client")
@@ -340,8 +345,10 @@ def pool_of(world: World, text: str, side: str) -> tuple[list[Component], bool]:
     reachable_stewards = []
     for entry in entries:
         data = entry["txn"]["data"]
-        address, port = str(data["data"].get(f"{side}_ip")), int(data["data"].get(f"{side}_port") or 0)
-        if component := steward_at(world, _read_alias(entry), str(data.get("dest")), address, port):
+        address = str(data["data"].get(f"{side}_ip"))
+        port = int(data["data"].get(f"{side}_port") or 0)
+        component = steward_at(world, _read_alias(entry), str(data.get("dest")), address, port)
+        if component:
             reachable_stewards.append(component)
     return reachable_stewards, len(reachable_stewards) >= len(entries) - (len(entries) - 1) // 3
 
@@ -369,7 +376,8 @@ async def register(context: PodContext) -> None:
     context.log("DID imported successfully.")
     context.log("DID set active.")
     text = context.text(path)
-    if not (stewards := find_working_pool(context.world, text)):
+    stewards = find_working_pool(context.world, text)
+    if not stewards:
         raise context.fail("Pool Connection failed...")
     context.log("Pool successfully Connected")
     if not _may_write(context.world, stewards, inputs["Admin DID"], admin_key):

@@ -24,7 +24,9 @@ if TYPE_CHECKING:
     import zmq.asyncio
 
 #: the numbers of the ledgers [plenum: common/constants.py]
-_POOL, _DOMAIN, _CONFIG = 0, 1, 2
+_POOL = 0
+_DOMAIN = 1
+_CONFIG = 2
 _SECRET_KEY = re.compile(r'secret-key = "([^"]+)"')
 
 
@@ -51,7 +53,8 @@ async def _serve_node(
 
 def _read_secret_key(component: Component) -> str:
     """The secret key from the file that the node's init container writes. Raises ValueError if there is none."""
-    name, namespace = component.pod["metadata"]["labels"]["app"], component.pod["metadata"]["namespace"]
+    name = component.pod["metadata"]["labels"]["app"]
+    namespace = component.pod["metadata"]["namespace"]
     secret = component.site.view.read("Secret", namespace, f"{name}-client-private-private-keys")
     text = base64.b64decode(secret.data.get("value", "")).decode()
     match = _SECRET_KEY.search(text.replace('\\"', '"'))
@@ -88,7 +91,8 @@ def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, 
     It contains new identities and signatures only while the node reaches the pool and the pool has a quorum.
     """
     genesis = {name: find_file(world.read_mounts(component.pod), key).decode() for name, key in GENESIS.items()}
-    name, pool = component.pod["metadata"]["labels"]["app"], ledger_id(genesis["ptg"])
+    name = component.pod["metadata"]["labels"]["app"]
+    pool = ledger_id(genesis["ptg"])
     pools = world.ledger(Pools)
     identities = list(pools.identities.get(pool, {}).items())
     ledger_states = pools.known.setdefault(pool, {})

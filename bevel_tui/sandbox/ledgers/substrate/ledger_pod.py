@@ -41,7 +41,9 @@ def _describe_block(front: State, number: int) -> str:
 
 def _choose_first(context: PodContext, front: State) -> tuple[int, int] | None:
     """The first and the last block to tell. None: the entry does not exist."""
-    entry, since, newest = context.env["ENTRY"], context.env["SINCE"], front.finalized
+    entry = context.env["ENTRY"]
+    since = context.env["SINCE"]
+    newest = front.finalized
     if entry:
         numbers = range(newest + 1)
         number = next((n for n in numbers if _hash_block(front, n) == entry), None) if entry[:2] == "0x" else int(entry)

@@ -239,7 +239,8 @@ def ipfs_peer_id(context: PodContext) -> str:
 
 async def ipfs_node(context: PodContext) -> None:
     """The service. It requests the swarm's key from a ledger node and does not fail without an answer."""
-    host, port = context.env.get("NODE_HOST", ""), context.env.get("NODE_PORT", "")
+    host = context.env.get("NODE_HOST", "")
+    port = context.env.get("NODE_PORT", "")
     try:
         in_cluster(context.world, context.site, host, int(port or 0), context.namespace)
     except Unreachable as error:
