@@ -1,4 +1,4 @@
-"""What bevel-tui knows about the messages of other programs, as data that can be reviewed and extended without Python.
+"""The knowledge base: known messages of other programs, stored as TOML so that they can be edited without Python.
 
-`entries` describes the format of the tables. `advice` has the remedies that entries and rules share.
+`entries` describes the format of the tables. `advice` loads the remedies that entries and rules share.
 """

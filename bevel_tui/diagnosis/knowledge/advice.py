@@ -1,7 +1,7 @@
-"""Remedies that know which shared remedies they contain.
+"""Remedy strings that keep track of which shared remedies they include.
 
-Later steps of a diagnosis replace general advice by exact advice. They decide by these names, so that a change of wording cannot
-change a diagnosis.
+Later stages of a diagnosis replace general advice with more specific advice. They compare the names of the shared
+remedies instead of the text, so rewording a remedy cannot change a diagnosis.
 """
 
 from __future__ import annotations
@@ -14,7 +14,10 @@ from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 
 
 class Advice(str):
-    """A remedy, with the `names` of the shared remedies in it. `+` and `fill` keep the names; an f-string loses them."""
+    """A remedy string, plus the `names` of the shared remedies that it includes.
+
+    `+` and `fill` preserve the names, but an f-string does not.
+    """
 
     names: frozenset[str]
 
@@ -30,27 +33,27 @@ class Advice(str):
         return Advice(f"{other}{self}", self.names | list_names(other))
 
     def fill(self, **values: object) -> Advice:
-        """Return the advice with its placeholders replaced, or itself if it has none."""
+        """Return the advice with its placeholders filled in. Advice without placeholders is returned as is."""
         return Advice(self.format(**values), self.names) if list_placeholders(self) else self
 
 
 def list_placeholders(text: str) -> list[str]:
-    """Return the names of the values that a text needs, such as ``host`` for ``{host}``."""
+    """Return the names of the placeholders in a format string, such as ``host`` for ``{host}``."""
     return [name for _, name, _, _ in Formatter().parse(text) if name]
 
 
 def list_names(remedy: str) -> frozenset[str]:
-    """Return the names of the shared remedies in a remedy."""
+    """Return the names of the shared remedies that `remedy` includes."""
     return remedy.names if isinstance(remedy, Advice) else frozenset()
 
 
 def has_advice(remedy: str, *shared: Advice) -> bool:
-    """Whether a remedy contains one of these shared remedies."""
+    """Return whether `remedy` includes any of the `shared` remedies."""
     return any(advice.names <= list_names(remedy) for advice in shared)
 
 
 def compose_advice(text: str) -> Advice:
-    """Return a remedy with each ``<<name>>`` replaced by the shared remedy with this name."""
+    """Expand each ``<<name>>`` reference in `text` to the shared remedy with that name."""
     whole = REFERENCE.fullmatch(text)
     if whole:
         return load_advice(whole[1])
@@ -60,19 +63,22 @@ def compose_advice(text: str) -> Advice:
 
 @cache
 def load_advice(name: str) -> Advice:
-    """Return a shared remedy. Each exists once, so `is` tells whether a remedy is nothing but this one."""
-    # the checks give this remedy too, and they lie below the diagnosis
+    """Return the shared remedy with the given name.
+
+    The result is cached, so callers can use `is` to test whether a remedy consists of this shared remedy alone.
+    """
+    # this remedy is defined outside shared.toml because the checks also use it, and they cannot import the diagnosis
     advice = compose_advice(TWO_LEDGERS if name == "two-ledgers" else read_file("shared")["remedies"][name])
     return Advice(advice, advice.names | {name})
 
 
-#: instead of a remedy that would only be guessed. The second sentence of the others says who may tell more
+#: used when any remedy would be a guess. The UNKNOWN variants add a sentence about where to look for more details
 NO_REMEDY = load_advice("no-remedy")
 UNKNOWN = load_advice("unknown")
 UNKNOWN_EVENT = load_advice("unknown-event")
 UNKNOWN_DRIVER = load_advice("unknown-driver")
 UNKNOWN_NODE = load_advice("unknown-node")
-#: the beginning of a remedy that a message states itself
+#: introduces a remedy that is quoted from the message itself
 INSTRUCTION = load_advice("instruction")
 CONNECT = load_advice("connect")
 CONNECT_LOCALLY = load_advice("connect-locally")
@@ -81,5 +87,5 @@ CHART_VALUES = load_advice("chart-values")
 
 
 def is_unexplained(remedy: str) -> bool:
-    """Whether a remedy says that none is known."""
+    """Return whether `remedy` tells the user that no fix is known."""
     return has_advice(remedy, NO_REMEDY)

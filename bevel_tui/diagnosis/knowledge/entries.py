@@ -1,9 +1,11 @@
-"""The format of the tables of messages, their loader and their matcher.
+"""Define, load and match the tables of known messages.
 
-A table is an ordered list, and its first match counts. An entry that a more general one hides would never be noticed, so each entry
-has a real example, and a test shows that the entry is the first to match it. Patterns are compiled on first use.
+A table is an ordered list in which the first match wins. An entry that is shadowed by a more general one would go
+unnoticed, so each entry has a real example, and a test verifies that the entry is the first to match it. Patterns are
+compiled on first use.
 
-The tables are frozen: they find few remedies for new faults. Add entries only for Bevel's charts and the ledgers.
+The tables are frozen, because they rarely provide a remedy for a new kind of failure. Add entries only for Bevel's
+charts and the ledgers.
 """
 
 from __future__ import annotations
@@ -24,44 +26,48 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, eq=False)
 class Entry:
-    """An ``[[entry]]`` of a table. Its texts may use the groups of its patterns as placeholders.
+    """One ``[[entry]]`` in a table. Its texts can use the named groups in its patterns as placeholders.
 
-    It holds no `Problem`, because its texts are templates: a rule chooses the remedy by the reporter's role, and fills it in.
+    The texts are templates, so an entry does not hold a `Problem`. A rule picks the remedy for the role of the
+    component that reported the message, and fills in the placeholders.
     """
 
-    #: unique in its table
+    #: unique within the table
     id: str
-    #: where the example is from
+    #: where the example comes from
     source: str
-    #: a real message, or a part of one. Names and times may be replaced
+    #: a real message or an excerpt from one. Names and timestamps may have been changed
     example: str
-    #: regular expressions, which ignore case. An indented pattern may have several lines, which are joined
+    #: case-insensitive regular expressions. An indented pattern can span several lines, which are joined
     match: tuple[str, ...]
-    #: the code of the finding, the end of its sentence, its remedy, and the arguments of its kubectl command
+    #: the finding's code, the clause that completes its cause, its remedy, and the arguments for its kubectl command
     code: str = ""
     cause: str = ""
     remedy: Advice = field(default_factory=Advice)
     command: str = ""
     severity: Severity | None = None
-    #: remedies by the role of the reporter, and ``other`` for all others
+    #: remedies keyed by the role of the reporting component, with ``other`` as the fallback
     remedies: Mapping[str, Advice] = field(default_factory=dict)
-    #: the problem never ends without a change
+    #: whether the problem persists until somebody intervenes
     is_final: bool = False
-    #: the pattern says what has failed, so the remedy only applies if the message gives no further reason
+    #: whether the pattern only describes a symptom, so that the remedy applies only if the message gives no deeper
+    #: reason
     is_symptom: bool = False
-    #: the entry only knows who has failed. The group `why` may have a remedy of its own
+    #: whether the entry only identifies the failing component. The text in the `why` group may have its own remedy
     has_own_reason: bool = False
-    #: programs use the same words for their own data, so the remedy only applies if the message mentions a setting
+    #: whether the remedy applies only if the message mentions a setting, because programs use the same wording for
+    #: their data
     needs_setting: bool = False
-    #: logs: a pattern that another line must match, one for a later line that ends the problem, and the minimum number of matches
+    #: for logs: a pattern that some other line must match, a pattern for a later line that shows recovery, and the
+    #: minimum number of matches
     also: str = ""
     over: str = ""
     times: int = 1
-    #: logs of running containers: the finding is dropped if a measurement contradicts this
+    #: for logs of running containers: what the line implies. The finding is dropped if a measurement contradicts it
     claim: LogClaim | None = None
-    #: the problem is reported once for all pods of a namespace
+    #: whether the problem is reported once per namespace instead of once per pod
     is_shared: bool = False
-    #: set by the loader and the platforms, not in a file
+    #: set by the loader and the platforms, never in a TOML file
     flags: re.RegexFlag = re.IGNORECASE
     reasons: tuple[LogPattern, ...] = ()
 
@@ -71,11 +77,11 @@ class Entry:
 
     @property
     def quotes_message(self) -> bool:
-        """Whether the cause has the placeholder for the whole message."""
+        """Whether the cause quotes the whole message through the ``{message}`` placeholder."""
         return "message" in list_placeholders(self.cause)
 
     def search(self, text: str) -> re.Match[str] | None:
-        """Return the match of the first pattern that is found in a text."""
+        """Search `text` with each of the entry's patterns in turn, and return the first match."""
         for pattern in self.patterns:
             match = pattern.search(text)
             if match:
@@ -83,24 +89,24 @@ class Entry:
         return None
 
     def has_context(self, lines: Iterable[str]) -> bool:
-        """Whether a log has the other line that the entry requires."""
+        """Return whether any log line matches the entry's `also` pattern, or True if the entry has no such pattern."""
         return not self.also or any(map(compile_pattern(self.also).search, lines))
 
     def is_ended_by(self, line: str) -> bool:
-        """Whether a line shows that the problem has ended."""
+        """Return whether a log line shows that the problem has been resolved."""
         return bool(self.over) and compile_pattern(self.over).search(line) is not None
 
 
 @cache
 def compile_pattern(pattern: str) -> re.Pattern[str]:
-    """Compile a pattern in the notation of the tables."""
+    """Compile a case-insensitive pattern that can span several lines and contain ``<<name>>`` references."""
     return re.compile(expand_pattern(pattern), re.IGNORECASE)
 
 
 @cache
 def load_table(name: str) -> tuple[Entry, ...]:
     """Return the entries of a table, such as ``errors`` or ``events/pull``."""
-    # the message of an event may have several lines; logs are searched line by line
+    # event messages can span several lines, whereas logs are searched line by line
     flags = re.IGNORECASE | re.DOTALL if name.startswith("events/") else re.IGNORECASE
     return tuple(_build_entry(fields, flags) for fields in read_file(name)["entry"])
 
@@ -116,7 +122,7 @@ def _build_entry(fields: Mapping[str, Any], flags: re.RegexFlag) -> Entry:
 
 
 def match_entries(entries: Iterable[Entry], text: str) -> Iterator[tuple[Entry, re.Match[str]]]:
-    """Yield the entries that match a text, in their order, each with its match."""
+    """Yield ``(entry, match)`` for each entry that matches `text`, in table order."""
     for entry in entries:
         match = entry.search(text)
         if match:
