@@ -1,1 +1,4 @@
-"""The rules, by subject. Each is a pure function from a snapshot to findings; `all_rules` lists them."""
+"""The diagnosis rules, grouped by subject.
+
+Each rule is a pure function that takes a snapshot and yields findings. `all_rules` lists them.
+"""

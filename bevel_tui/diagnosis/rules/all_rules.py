@@ -1,5 +1,7 @@
-"""The list of all rules. A new rule is a function in this list, with a fixture that triggers it and one that does
-not."""
+"""List all diagnosis rules, and apply them to a cluster.
+
+To add a rule, add its function to a list here, along with one fixture that triggers it and one that does not.
+"""
 
 from __future__ import annotations
 
@@ -45,11 +47,11 @@ RULES: tuple[Rule, ...] = (
     job_failures.report_failed_jobs,
     job_failures.report_lingering_sidecars,
     scheduling.report_unschedulable_pods,
-    scheduling.report_unseen_pods,
+    scheduling.report_unprocessed_pods,
     scheduling.report_gated_pods,
     storage.report_missing_classes,
     workloads.report_unmanaged_workloads,
-    workloads.report_refused_pods,
+    workloads.report_rejected_pod_creations,
     workloads.report_failed_webhook_calls,
     missing_objects.report_missing_volume_sources,
     missing_objects.report_missing_accounts,
@@ -59,7 +61,7 @@ RULES: tuple[Rule, ...] = (
     storage.report_unprovisioned_claims,
     storage.report_bypassed_scheduler,
     storage.report_failed_resizes,
-    controller_failures.report_programs_without_pods,
+    controller_failures.report_controllers_without_pods,
     controller_failures.report_failed_helpers,
     controller_failures.report_missing_zones,
     stalled_containers.report_stalled_containers,
@@ -80,17 +82,17 @@ RULES: tuple[Rule, ...] = (
     load_balancers.report_http_probes,
     services_and_gateways.report_missing_endpoints,
     services_and_gateways.report_dead_gateways,
-    services_and_gateways.report_stopped_programs,
+    services_and_gateways.report_stopped_controllers,
     services_and_gateways.report_missing_ingress_classes,
     services_and_gateways.report_missing_backends,
     services_and_gateways.report_ignored_routes,
     services_and_gateways.report_unpublished_routes,
-    services_and_gateways.report_foreign_routes,
+    services_and_gateways.report_unmatched_ambassador_ids,
     services_and_gateways.report_port_conflicts,
     services_and_gateways.report_refused_routes,
     services_and_gateways.report_host_conflicts,
     services_and_gateways.report_missing_external_dns,
-    services_and_gateways.report_rival_gateways,
+    services_and_gateways.report_conflicting_gateways,
     certificate_rules.report_missing_certificates,
     manual_changes.report_changed_objects,
     helm.report_failed_releases,
@@ -98,7 +100,7 @@ RULES: tuple[Rule, ...] = (
     vault.report_vault_problems,
     cluster_rules.report_node_problems,
     cluster_rules.report_unapproved_certificates,
-    cluster_rules.report_ending_namespaces,
+    cluster_rules.report_terminating_namespaces,
     cluster_rules.report_dead_webhooks,
     cluster_rules.report_crd_problems,
     cluster_rules.report_stopped_dns,
@@ -108,14 +110,14 @@ RULES: tuple[Rule, ...] = (
     api_access.report_degraded_access,
 )
 
-#: rules that need all clusters
+#: rules that need the snapshots of all clusters
 ACROSS: tuple[WideRule, ...] = (
     api_access.report_duplicate_clusters,
     api_access.report_shared_domains,
-    certificate_rules.report_ending_certificates,
+    certificate_rules.report_expiring_certificates,
     certificate_rules.report_wrong_names,
     services_and_gateways.report_shared_owners,
-    load_balancers.report_other_service_types,
+    load_balancers.report_wrong_service_types,
     failing_containers.report_failed_nodes,
     outages.report_health,
     reachability.report_failed_checks,
@@ -130,20 +132,23 @@ ACROSS: tuple[WideRule, ...] = (
 )
 
 
-#: groups whose findings are about the whole cluster, independent of the object's namespace
-_WHOLE = {"access", "nodes", "cluster"}
+#: groups whose findings apply to the whole cluster, regardless of the object's namespace
+_CLUSTER_WIDE_GROUPS = {"access", "nodes", "cluster"}
 
 
 def apply_rules(snapshot: ClusterSnapshot, pending: Pending = frozenset()) -> tuple[Finding, ...]:
-    """Return the findings of `collect_findings` with secrets masked, for a deployment that shows them without their causes."""
+    """Return the result of `collect_findings` with secrets masked.
+
+    Deployments use this to show findings without linking them to their root causes.
+    """
     return tuple(map(mask_finding, collect_findings(snapshot, pending)))
 
 
 def collect_findings(snapshot: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
-    """Apply all rules to a cluster. Permanent problems are first, and duplicates are removed.
+    """Apply all rules to a cluster, and return the deduplicated findings with permanent problems first.
 
-    `pending` contains objects that steps of a run may still create, so that waiting for them is not a problem. If a
-    cluster does not answer, only this is reported, because its snapshot is outdated.
+    `pending` lists the objects that the current run may still create, so waiting for them is not reported as a problem.
+    If the cluster is not responding, nothing else is reported, because its snapshot is stale.
     """
     if not api_access.is_answering(snapshot):
         return tuple(api_access.report_missing_access(snapshot))
@@ -154,11 +159,18 @@ def collect_findings(snapshot: ClusterSnapshot, pending: Pending) -> tuple[Findi
 
 
 def _concerns_networks(snapshot: ClusterSnapshot, finding: Finding) -> bool:
-    """Whether a finding concerns the networks. It must be about their namespaces, the cluster, or one of the
-    cluster's own programs. `link_causes` drops the latter unless they are a cause."""
-    return snapshot.covers(finding.namespace) or BY_CODE[finding.code].group in _WHOLE or is_possible_cause(finding)
+    """Return whether a finding is relevant to the ledger networks.
+
+    A relevant finding is about one of their namespaces, the cluster as a whole, or a cluster component. `link_causes`
+    later drops findings about cluster components unless they explain another problem.
+    """
+    return (
+        snapshot.covers(finding.namespace)
+        or BY_CODE[finding.code].group in _CLUSTER_WIDE_GROUPS
+        or is_possible_cause(finding)
+    )
 
 
 def is_possible_cause(finding: Finding) -> bool:
-    """Whether a finding can explain a network's problem from outside of its namespaces."""
+    """Return whether a finding from outside a network's namespaces could explain a problem in the network."""
     return finding.kind == "Pod" or finding.code in {"FLUX-NOTREADY", "WL-CREATE"}

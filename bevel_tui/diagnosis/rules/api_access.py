@@ -1,4 +1,7 @@
-"""Rules API-*, AUTH-*, CTX-* and RBAC-READ: access to a cluster. All other rules need a cluster that answers."""
+"""Rules for problems with cluster access: API-*, AUTH-*, CTX-* and RBAC-READ.
+
+All other rules require a cluster that is responding.
+"""
 
 from __future__ import annotations
 
@@ -11,13 +14,13 @@ from bevel_tui.locations import find_local_kubeconfig
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-#: seconds: limit for the latency of a small answer; limit for the difference between clocks
+#: the maximum latency of a small request, and the maximum clock skew, both in seconds
 SLOW = 2.0
 SKEW = 30.0
-#: the oldest minor version that Bevel v1.3.0's documentation names (docs: prerequisites, Kubernetes 1.28)
+#: the oldest Kubernetes version that Bevel v1.3.0 supports, according to the prerequisites in its documentation
 OLDEST = (1, 28)
 
-_STATES: dict[str, tuple[str, str, str]] = {
+_ACCESS_PROBLEMS: dict[str, tuple[str, str, str]] = {
     "unreachable": (
         "API-DOWN",
         "The API server for cluster {name} is not responding.",
@@ -55,8 +58,8 @@ _STATES: dict[str, tuple[str, str, str]] = {
     ),
     "login": (
         "AUTH-LOGIN",
-        "The login for cluster {name} is not finished.",
-        "Run the command again in a terminal, and finish the login. On a screen, press Ctrl+P and choose Log in again.",
+        "The login to cluster {name} was not completed.",
+        "Run the command again in a terminal, and complete the login. In the TUI, press Ctrl+P and choose Log in again.",
     ),
     "no-context": (
         "CTX-MISSING",
@@ -73,17 +76,17 @@ _STATES: dict[str, tuple[str, str, str]] = {
 
 
 def is_answering(cluster: ClusterSnapshot) -> bool:
-    """Whether the cluster answers, so that its snapshot is current."""
+    """Return whether the cluster is responding, which means that its snapshot is current."""
     return cluster.access.state == "ok"
 
 
 def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
-    """Report a cluster that does not answer, or does not accept the credentials."""
+    """Report a cluster that is not responding or that rejects the credentials."""
     access = cluster.access
     name = cluster.cluster
-    if access.state not in _STATES:
+    if access.state not in _ACCESS_PROBLEMS:
         return
-    code, cause, remedy = _STATES[access.state]
+    code, cause, remedy = _ACCESS_PROBLEMS[access.state]
     if code == "API-DOWN" and (kubeconfig := find_local_kubeconfig(cluster.context)):
         remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
     command = "kubectl config get-contexts" if code == "CTX-MISSING" else kubectl(None, "version")
@@ -94,7 +97,7 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
 
 
 def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report a slow API server, a different clock, an old version, or kinds that cannot be read."""
+    """Report a slow API server, clock skew, an old Kubernetes version, and resource kinds that cannot be read."""
     access = cluster.access
     name = cluster.cluster
     item = locate_cluster(cluster.cluster)
@@ -117,12 +120,12 @@ def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterat
 
 def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
     restrictions = []
-    nowhere = sorted(cluster.unreadable.keys() - cluster.objects.keys())
-    if nowhere:
-        restrictions.append(f"you cannot read: {', '.join(nowhere)}")
-    partly = sorted(cluster.unreadable.keys() & cluster.objects.keys())
-    if partly:
-        restrictions.append(f"you can read these kinds only in some namespaces: {', '.join(partly)}")
+    unreadable_kinds = sorted(cluster.unreadable.keys() - cluster.objects.keys())
+    if unreadable_kinds:
+        restrictions.append(f"you cannot read these kinds: {', '.join(unreadable_kinds)}")
+    partly_readable_kinds = sorted(cluster.unreadable.keys() & cluster.objects.keys())
+    if partly_readable_kinds:
+        restrictions.append(f"you can read these kinds only in some namespaces: {', '.join(partly_readable_kinds)}")
     if not cluster.namespaces:
         remedy = "Ask the cluster's owner for get, list and watch permissions, or specify the namespaces that you can read (-n)."
     elif {"Pod", "Event", "StatefulSet", "Job"} <= cluster.objects.keys():
@@ -136,7 +139,7 @@ def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
 
 
 def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report CTX-SAME if two contexts have the same uid of kube-system."""
+    """Report CTX-SAME if two contexts point to the same cluster, based on the UID of the kube-system namespace."""
     first: dict[str, str] = {}
     for cluster in snapshot.clusters:
         uid = cluster.access.uid

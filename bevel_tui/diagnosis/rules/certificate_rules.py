@@ -1,4 +1,7 @@
-"""Rules TLS-*: certificates that expire, and certificates of routes. They only use the public data in a snapshot."""
+"""Rules for expiring certificates and for the certificates that routes use (TLS-*).
+
+These rules rely only on the public certificate data in a snapshot.
+"""
 
 from __future__ import annotations
 
@@ -18,27 +21,29 @@ from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, Snapshot
 
-#: seconds for which a route's Secret may be missing
-_ROUTE = 120.0
-#: keys of a Secret with the certificate of a server
-_SERVED = frozenset({"tls.crt", "cert.pem", "server.crt"})
-#: maximum number of certificates that a finding lists
-_LISTED = 8
-#: matches if a network's document configures Vault
+#: how long a new route's Secret may be missing before it is reported
+_MISSING_SECRET_GRACE_SECONDS = 120.0
+#: Secret keys that hold a server certificate
+_SERVER_CERTIFICATE_KEYS = frozenset({"tls.crt", "cert.pem", "server.crt"})
+#: maximum number of certificates listed in a finding
+_MAX_LISTED = 8
+#: matches a network's preset if it configures Vault
 _VAULT = LazyRegex(r"(?m)^vault:\s*$")
 
 
-def report_ending_certificates(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report TLS-EXPIRED for each certificate, and TLS-EXPIRING once for each namespace, because a node's
-    certificates expire together."""
-    soon: dict[tuple[str, str], list[Certificate]] = {}
+def report_expiring_certificates(snapshot: Snapshot) -> Iterator[Finding]:
+    """Report each expired certificate (TLS-EXPIRED), and the certificates that expire soon (TLS-EXPIRING).
+
+    TLS-EXPIRING is reported once per namespace, because a node's certificates expire together.
+    """
+    expiring: dict[tuple[str, str], list[Certificate]] = {}
     for certificate in expiry(snapshot).within(SOON):
         if certificate.source == "secret" and certificate.left > 0:
-            soon.setdefault((certificate.cluster, certificate.place.partition("/")[0]), []).append(certificate)
+            expiring.setdefault((certificate.cluster, certificate.place.partition("/")[0]), []).append(certificate)
         elif certificate.source == "secret":
             yield _report_certificates("TLS-EXPIRED", snapshot, [certificate], "expired")
-    for several in soon.values():
-        yield _report_certificates("TLS-EXPIRING", snapshot, several, "expires")
+    for certificates_in_namespace in expiring.values():
+        yield _report_certificates("TLS-EXPIRING", snapshot, certificates_in_namespace, "expires")
 
 
 def _report_certificates(code: str, snapshot: Snapshot, certificates: list[Certificate], verb: str) -> Finding:
@@ -52,41 +57,43 @@ def _report_certificates(code: str, snapshot: Snapshot, certificates: list[Certi
         f"The certificate {first.key} in Secret {secret.name} {verb} on {format_day(first.not_after)}{more}.",
         advice.text,
         command=secret.kubectl("get") if advice.is_manual else bevel_tui_command(first.network, "renew"),
-        evidence=lines[:_LISTED],
+        evidence=lines[:_MAX_LISTED],
     )
 
 
 def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report TLS-MISSING for the certificates of routes."""
+    """Report TLS-MISSING for routes whose TLS Secret does not exist."""
     for kind, route, secret, _ in _list_tls_secrets(snapshot):
         namespace = route.namespace or ""
         if not is_missing(snapshot, "Secret", namespace, secret) or may_come(pending, "Secret", secret, namespace):
             continue
-        if age(snapshot, route.created_at) < _ROUTE:
+        if age(snapshot, route.created_at) < _MISSING_SECRET_GRACE_SECONDS:
             continue
         cause = f"{kind} {route.name} needs the certificate in Secret {secret}, which does not exist"
         remedy = "Reinstall the release that creates it."
         arguments = "get secrets"
-        refusal = _find_issuing_error(snapshot, namespace, secret)
-        if refusal:
-            cause += f": cert-manager cannot issue it ({extract_core_message(refusal)})"
-            remedy = find_remedy(refusal) or UNKNOWN_EVENT
+        issuing_error = _find_issuing_error(snapshot, namespace, secret)
+        if issuing_error:
+            cause += f": cert-manager cannot issue it ({extract_core_message(issuing_error)})"
+            remedy = find_remedy(issuing_error) or UNKNOWN_EVENT
             arguments = "get certificates,certificaterequests,issuers"
         yield locate(snapshot, kind, route).report(
             "TLS-MISSING",
             f"{cause}.",
             remedy,
             command=kubectl(namespace, arguments),
-            evidence=(refusal,),
+            evidence=(issuing_error,),
             blames=(f"Secret/{namespace}/{secret}",),
             facts=Facts(tls_secret=secret),
         )
 
 
 def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report TLS-NAMES for each route whose certificate lacks one of its hosts."""
+    """Report TLS-NAMES for each route whose certificate does not cover all of its hosts."""
     for cluster in snapshot.clusters:
-        facts = {(fact.namespace, fact.name): fact for fact in cluster.certificates if fact.key in _SERVED}
+        facts = {
+            (fact.namespace, fact.name): fact for fact in cluster.certificates if fact.key in _SERVER_CERTIFICATE_KEYS
+        }
         for kind, route, secret, hosts in _list_tls_secrets(cluster) if facts else ():
             fact = facts.get((route.namespace or "", secret))
             if fact and (missing := _list_uncovered_hosts(fact, hosts)):
@@ -94,7 +101,7 @@ def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
                 yield locate(cluster, kind, route).report(
                     "TLS-NAMES",
                     f"{kind} {route.name} serves {missing[0]} with the certificate in Secret {secret}, "
-                    f"which is for {', '.join(fact.names[:3])}.",
+                    f"which was issued for {', '.join(fact.names[:3])}.",
                     _advise_renewal(snapshot, item, fact.key, authority=False).text,
                     command=item.kubectl("get"),
                     evidence=(f"Secret {secret}, key {fact.key}",),
@@ -114,16 +121,20 @@ def _advise_renewal(snapshot: Snapshot, secret: ClusterItem, key: str, *, author
     return rules.advise_renewal(secret.name, key, authority=authority, vault=bool(_VAULT.search(network.document)))
 
 
-#: objects that cert-manager creates for a certificate; a Certificate has the name of its Secret, and the names of the
-#: others begin with it
-_ISSUED = {"Certificate", "CertificateRequest", "Order", "Challenge"}
+#: the kinds that cert-manager uses to issue a certificate. A Certificate is named after its Secret, and the other
+#: objects use that name as a prefix
+_CERT_MANAGER_KINDS = {"Certificate", "CertificateRequest", "Order", "Challenge"}
 
 
 def _find_issuing_error(snapshot: ClusterSnapshot, secret_namespace: str, secret: str) -> str:
-    """The last message of cert-manager about a Secret's certificate, if it describes an error. cert-manager uses
-    events of type Normal for errors."""
+    """Return cert-manager's latest event message for a Secret's certificate if it is an error, or an empty string.
+
+    The event type is ignored, because cert-manager reports errors as Normal events.
+    """
     events = (event for event in snapshot.of("Event") if event.subject.namespace == secret_namespace)
-    own_events = [e for e in events if e.subject.kind in _ISSUED and f"{e.subject.name}-".startswith(f"{secret}-")]
+    own_events = [
+        e for e in events if e.subject.kind in _CERT_MANAGER_KINDS and f"{e.subject.name}-".startswith(f"{secret}-")
+    ]
     last = max(own_events, key=lambda event: event.last_seen_at or 0.0, default=KubeEvent()).message
     return last if is_known_error(last) else ""
 
@@ -138,13 +149,16 @@ def _list_tls_secrets(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObje
     for route in snapshot.of("Host"):
         secret = route.spec.text("tlsSecret", "name")
         host = route.spec.text("hostname")
-        # the Secrets of other namespaces are not read
+        # Secrets in other namespaces are not in the snapshot
         if secret and route.spec.value("tlsSecret", "namespace") in {None, route.namespace}:
             yield "Host", route, secret, () if "*" in host else (host,)
 
 
 def covers_host(pattern: str, host: str) -> bool:
-    """Whether a certificate's name matches a host (RFC 6125: a wildcard replaces the whole left-most label)."""
+    """Return whether a name in a certificate matches a host.
+
+    As in RFC 6125, a wildcard matches the entire leftmost label.
+    """
     pattern = pattern.lower().rstrip(".")
     host = host.lower().rstrip(".")
     if pattern.startswith("*."):

@@ -1,4 +1,4 @@
-"""Rules NODE-*, NS-*, WH-*, CRD-* and CLUSTER-DNS: problems of the cluster itself."""
+"""Rules for problems with the cluster itself: NODE-*, NS-*, WH-*, CRD-* and CLUSTER-DNS."""
 
 from __future__ import annotations
 
@@ -17,19 +17,20 @@ from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, Obj
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 WEBHOOK_KINDS = ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration")
-#: seconds for which these states are normal
-_NODE = 10.0
-_TERMINATING = 60.0
-_DEFINED = 20.0
-_WEBHOOK = 60.0
-_DNS = 60.0
-#: taints of new nodes that a controller or agent removes [kubernetes: cloud-provider/api; Cluster API; CSI and CNI drivers]
+#: how long each of these states is considered normal
+_NODE_GRACE_SECONDS = 10.0
+_TERMINATING_GRACE_SECONDS = 60.0
+_CRD_GRACE_SECONDS = 20.0
+_WEBHOOK_GRACE_SECONDS = 60.0
+_DNS_GRACE_SECONDS = 60.0
+#: taints on new nodes that a controller or agent removes [kubernetes: cloud-provider/api; Cluster API; CSI and CNI
+#: drivers]
 _UNINITIALIZED = LazyRegex(r"/uninitialized$|/agent-not-ready$")
-_INITIALIZED = 120.0
+_INITIALIZATION_GRACE_SECONDS = 120.0
 _CRD_CONDITIONS = ("NamesAccepted", "Established")
 _FREE_UP = "Free up this resource, or add nodes."
-#: the code, the state and the remedy by a node's condition
-_NODES = {
+#: the code, description and remedy for each node condition
+_NODE_PROBLEMS = {
     "Ready": ("NODE-NOTREADY", "not ready", "Check the machine and its kubelet."),
     "NetworkUnavailable": (
         "NODE-NETWORK",
@@ -43,7 +44,10 @@ _NODES = {
 
 
 def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report problems of nodes, one finding for each kind of condition, and clusters with only cordoned nodes."""
+    """Report unhealthy or uninitialized nodes, and a cluster whose nodes are all cordoned.
+
+    Nodes with the same condition share one finding.
+    """
     nodes = snapshot.of("Node")
     problems = ((c.type, node) for node in nodes for c in node.conditions if _is_node_problem(snapshot, c))
     for condition_type, affected_nodes in group_pairs(problems).items():
@@ -59,8 +63,8 @@ def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
 
 def _is_node_problem(snapshot: ClusterSnapshot, condition: ObjectCondition) -> bool:
     if condition.type == "Ready":
-        return not condition.is_true and age(snapshot, condition.changed_at) >= _NODE
-    return condition.is_true and condition.type in _NODES
+        return not condition.is_true and age(snapshot, condition.changed_at) >= _NODE_GRACE_SECONDS
+    return condition.is_true and condition.type in _NODE_PROBLEMS
 
 
 def _quote_condition(condition: ObjectCondition) -> str:
@@ -70,7 +74,7 @@ def _quote_condition(condition: ObjectCondition) -> str:
 def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], condition_type: str) -> Finding:
     first, *others = nodes
     condition = first.condition(condition_type)
-    code, state, remedy = _NODES[condition_type]
+    code, state, remedy = _NODE_PROBLEMS[condition_type]
     cause = f"Node {first.name} is {state}"
     command = kubectl(None, f"describe node {first.name}")
     if others:
@@ -93,22 +97,22 @@ def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], c
 def _report_uninitialized_node(snapshot: ClusterSnapshot, node: KubeObject) -> Iterator[Finding]:
     for taint in node.spec.parts("taints"):
         key = taint.text("key")
-        if _UNINITIALIZED.search(key) and age(snapshot, node.created_at) >= _INITIALIZED:
+        if _UNINITIALIZED.search(key) and age(snapshot, node.created_at) >= _INITIALIZATION_GRACE_SECONDS:
             yield locate(snapshot, "Node", node).report(
                 "NODE-UNINIT",
-                f"Node {node.name} is not accepting pods: its taint {key} shows that {_taint_remover(key)} has not prepared the node yet.",
-                f"Check the log of {_taint_remover(key)}, which removes the taint when it has finished.",
+                f"Node {node.name} is not accepting pods: its taint {key} shows that {_describe_taint_owner(key)} has not initialized it yet.",
+                f"Check the log of {_describe_taint_owner(key)}, which removes the taint when it has finished.",
                 command=kubectl(None, "get pods -A -o wide"),
                 facts=Facts(quotation=key),
             )
 
 
-#: signers of the certificates of kubelets [kubernetes: certificate-signing-requests]
+#: signers of kubelet certificates [kubernetes: certificate-signing-requests]
 _KUBELET_SIGNERS = frozenset({"kubernetes.io/kube-apiserver-client-kubelet", "kubernetes.io/kubelet-serving"})
 
 
 def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report NODE-CERT for nodes that are not ready while requests of kubelets wait for approval."""
+    """Report NODE-CERT if nodes are not ready while kubelet certificate requests are waiting for approval."""
     requests = _list_unapproved_requests(snapshot)
     nodes = [node for node in snapshot.of("Node") if not node.is_ready]
     if not requests or not nodes:
@@ -131,24 +135,30 @@ def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) 
 
 def _list_unapproved_requests(snapshot: ClusterSnapshot) -> list[KubeObject]:
     requests = (r for r in snapshot.of("CertificateSigningRequest") if r.spec.text("signerName") in _KUBELET_SIGNERS)
-    return [request for request in requests if not request.conditions and age(snapshot, request.created_at) >= _NODE]
+    return [
+        request
+        for request in requests
+        if not request.conditions and age(snapshot, request.created_at) >= _NODE_GRACE_SECONDS
+    ]
 
 
-def _taint_remover(taint: str) -> str:
+def _describe_taint_owner(taint: str) -> str:
     if "cloudprovider" in taint:
         return "the cloud controller manager"
     return "Cluster API" if "cluster.x-k8s.io" in taint else f"the agent for {taint.partition('/')[0]}"
 
 
-def report_ending_namespaces(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report NS-TERMINATING, with the remaining objects from the namespace controller's conditions."""
+def report_terminating_namespaces(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report NS-TERMINATING for namespaces that are stuck terminating, based on their status conditions."""
     for space in snapshot.of("Namespace"):
         deleted_for = age(snapshot, space.meta.time("deletionTimestamp"))
         blocked = [condition for condition in space.conditions if condition.is_true]
-        if blocked and deleted_for >= _TERMINATING:
-            # the discovery of the objects precedes their deletion, and finalizers are the last step
-            first = min(blocked, key=lambda c: _BLOCKS.index(c.type) if c.type in _BLOCKS else 0)
-            cause, remedy, command = _explain_blockade(first.type, first.message, space.name)
+        if blocked and deleted_for >= _TERMINATING_GRACE_SECONDS:
+            # report the earliest stage that failed: objects are discovered first, then deleted, and finalizers run last
+            first = min(
+                blocked, key=lambda c: _DELETION_CONDITIONS.index(c.type) if c.type in _DELETION_CONDITIONS else 0
+            )
+            cause, remedy, command = _explain_blocked_deletion(first.type, first.message, space.name)
             yield locate(snapshot, "Namespace", space).report(
                 "NS-TERMINATING",
                 f"Namespace {space.name} has been terminating for {deleted_for:.0f} s: {cause}.",
@@ -158,9 +168,9 @@ def report_ending_namespaces(snapshot: ClusterSnapshot, pending: Pending) -> Ite
             )
 
 
-#: conditions of a namespace that cannot be deleted, in the order of the controller's work [kubernetes:
+#: the conditions of a namespace that is stuck terminating, in the order in which the controller sets them [kubernetes:
 #: pkg/controller/namespace/deletion/status_condition_utils.go]
-_BLOCKS = (
+_DELETION_CONDITIONS = (
     "NamespaceDeletionDiscoveryFailure",
     "NamespaceDeletionGroupVersionParsingFailure",
     "NamespaceDeletionContentFailure",
@@ -171,17 +181,17 @@ _BLOCKS = (
 _API = LazyRegex(r"(?P<group>[a-z0-9-]+(?:\.[a-z0-9-]+)+)/(?P<version>v\d\w*)")
 
 
-def _explain_blockade(kind: str, message: str, space: str) -> tuple[str, str, str]:
-    """Return (cause, remedy, arguments for kubectl) for a condition of a namespace that is being deleted."""
-    if kind in _BLOCKS[:2] and (api := _API.search(message)):
+def _explain_blocked_deletion(kind: str, message: str, space: str) -> tuple[str, str, str]:
+    """Return the cause, remedy and kubectl arguments for a condition that blocks the deletion of a namespace."""
+    if kind in _DELETION_CONDITIONS[:2] and (api := _API.search(message)):
         service = f"{api['version']}.{api['group']}"
         return (
             f"the server for API {api['group']}/{api['version']} is not responding",
-            f"Repair the server behind APIService {service}. If its software was uninstalled, delete the APIService.",
+            f"Fix the server behind APIService {service}. If its software was uninstalled, delete the APIService.",
             f"get apiservice {service} -o yaml",
         )
-    if kind in _BLOCKS[:2]:
-        remedy = "Repair the APIServices that are not available."
+    if kind in _DELETION_CONDITIONS[:2]:
+        remedy = "Fix the APIServices that are unavailable."
         return "the API server cannot list all its APIs", remedy, "get apiservices"
     state = "are waiting for their controllers"
     remedy = (
@@ -196,12 +206,12 @@ def _explain_blockade(kind: str, message: str, space: str) -> tuple[str, str, st
 
 
 def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report WH-DOWN for webhooks with failure policy Fail whose Service has no ready endpoint."""
+    """Report WH-DOWN for webhooks with ``failurePolicy: Fail`` whose Service has no ready endpoints."""
     for kind, config in list_objects(snapshot, WEBHOOK_KINDS):
-        is_new = age(snapshot, config.created_at) < _WEBHOOK
+        is_new = age(snapshot, config.created_at) < _WEBHOOK_GRACE_SECONDS
         for hook in config.parts("webhooks"):
-            if is_new and not _refused_by(snapshot, hook.text("name")):
-                continue  # no call has failed, and its pods may still be starting
+            if is_new and not _has_failed_call(snapshot, hook.text("name")):
+                continue  # no call has failed yet, and the webhook's pods may still be starting
             service = ObjectReference(hook.part("service") or hook.part("clientConfig", "service"))
             if hook.get("failurePolicy", "Fail") == "Fail" and has_no_ready_endpoint(snapshot, service):
                 yield _report_dead_webhook(snapshot, locate(snapshot, kind, config), hook, service)
@@ -229,41 +239,44 @@ def _report_dead_webhook(
     )
 
 
-#: API groups of objects in networks and their gateways, in addition to those of Kubernetes
-_GROUPS = ("getambassador.io", "istio.io", "haproxy.org", "fluxcd.io")
+#: API groups that networks and their gateways use, in addition to the built-in Kubernetes groups
+_NETWORK_API_GROUPS = ("getambassador.io", "istio.io", "haproxy.org", "fluxcd.io")
 
 
 def _concerns_networks(groups: Iterable[str]) -> bool:
-    """Whether a network creates objects of one of these API groups. Problems with other groups are only warnings."""
-    return any("." not in group or group.endswith((".k8s.io", *_GROUPS)) for group in groups)
+    """Return whether ledger networks create objects in any of these API groups.
+
+    Problems with other groups are reported only as warnings.
+    """
+    return any("." not in group or group.endswith((".k8s.io", *_NETWORK_API_GROUPS)) for group in groups)
 
 
-def _refused_by(snapshot: ClusterSnapshot, hook: str) -> bool:
-    """Whether an object could not be created because the webhook does not answer [apiserver: NewCallWebhookError]."""
+def _has_failed_call(snapshot: ClusterSnapshot, hook: str) -> bool:
+    """Return whether a failed call to the webhook blocked the creation of an object [apiserver: NewCallWebhookError]."""
     error_text = f'failed calling webhook "{hook}"'
     return any(error_text in e.message for e in snapshot.of("Event") if e.reason == "FailedCreate")
 
 
 def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report CRD-NOTREADY and CRD-CONVERSION."""
+    """Report CRDs that are not established (CRD-NOTREADY) or whose conversion webhook is down (CRD-CONVERSION)."""
     for definition in snapshot.of("CustomResourceDefinition"):
-        old = age(snapshot, definition.created_at)
+        crd_age = age(snapshot, definition.created_at)
         severity: Severity | None = None if _concerns_networks([definition.spec.text("group")]) else "warning"
-        bad = next((c for c in definition.conditions if c.is_false and c.type in _CRD_CONDITIONS), None)
-        # conflicting names are permanent; the other condition becomes true within seconds
-        if bad and (old >= _DEFINED or bad.type == "NamesAccepted"):
+        failed_condition = next((c for c in definition.conditions if c.is_false and c.type in _CRD_CONDITIONS), None)
+        # a name conflict is permanent, whereas Established normally becomes true within seconds
+        if failed_condition and (crd_age >= _CRD_GRACE_SECONDS or failed_condition.type == "NamesAccepted"):
             yield locate(snapshot, "CustomResourceDefinition", definition).report(
                 "CRD-NOTREADY",
                 f"{definition.name} is not established.",
                 "Remove the conflicting definition.",
                 command=kubectl(None, f"describe crd {definition.name}"),
-                evidence=(_quote_condition(bad),),
-                terminal=bad.type == "NamesAccepted" and severity is None,
+                evidence=(_quote_condition(failed_condition),),
+                terminal=failed_condition.type == "NamesAccepted" and severity is None,
                 severity=severity,
             )
         service = definition.spec.part_as(ObjectReference, "conversion", "service")
         has_webhook = definition.spec.text("conversion", "strategy") == "Webhook"
-        if has_webhook and old >= _WEBHOOK and has_no_ready_endpoint(snapshot, service):
+        if has_webhook and crd_age >= _WEBHOOK_GRACE_SECONDS and has_no_ready_endpoint(snapshot, service):
             yield locate(snapshot, "CustomResourceDefinition", definition).report(
                 "CRD-CONVERSION",
                 f"Objects of type {definition.name} cannot be converted: Service {service.namespace}/{service.name} has no ready endpoint.",
@@ -275,35 +288,41 @@ def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
 
 
 def has_no_ready_endpoint(snapshot: ClusterSnapshot, service: ObjectReference) -> bool:
-    """Whether a Service has no ready endpoint. False without a reference, and if the objects cannot be read."""
+    """Return whether a Service is missing or has no ready endpoints.
+
+    Return False if the reference is empty, or if Services or EndpointSlices cannot be read.
+    """
     if not service or not snapshot.knows("EndpointSlice") or not snapshot.knows("Service"):
         return False
     is_deleted = snapshot.find("Service", service.namespace, service.name) is None
     return is_deleted or not ready_addresses(snapshot, service.namespace, service.name)
 
 
-def ready_addresses(snapshot: ClusterSnapshot, where: str, called: str) -> int:
-    """The number of a Service's ready endpoints."""
-    return _count_ready_endpoints(snapshot)[where, called]
+def ready_addresses(snapshot: ClusterSnapshot, namespace: str, name: str) -> int:
+    """Return the number of ready endpoints for the Service with the given namespace and name."""
+    return _count_ready_endpoints(snapshot)[namespace, name]
 
 
 @cache_in_snapshot
 def _count_ready_endpoints(snapshot: ClusterSnapshot) -> Counter[tuple[str | None, str | None]]:
-    """An endpoint without the condition is ready [kubernetes: discovery/v1, EndpointConditions]."""
+    """Count the ready endpoints of each Service, keyed by namespace and name.
+
+    An endpoint without a ``ready`` condition counts as ready [kubernetes: discovery/v1, EndpointConditions].
+    """
     return Counter(
-        (piece.namespace, piece.labels.get("kubernetes.io/service-name"))
-        for piece in snapshot.of("EndpointSlice")
-        for endpoint in piece.parts("endpoints")
+        (endpoint_slice.namespace, endpoint_slice.labels.get("kubernetes.io/service-name"))
+        for endpoint_slice in snapshot.of("EndpointSlice")
+        for endpoint in endpoint_slice.parts("endpoints")
         if endpoint.part("conditions").get("ready", True)
     )
 
 
 def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report CLUSTER-DNS for Deployments in kube-system with the label k8s-app=kube-dns and no available pod."""
+    """Report CLUSTER-DNS if a Deployment labelled ``k8s-app=kube-dns`` in kube-system has no available pods."""
     for deployment in filter(is_name_server, snapshot.of("Deployment")):
         available = deployment.condition("Available")
-        is_stopped = deployment.replicas == 0  # it reports itself as available then
-        down = available.is_false and age(snapshot, available.changed_at) >= _DNS
+        is_stopped = deployment.replicas == 0  # a Deployment with 0 replicas still reports itself as available
+        down = available.is_false and age(snapshot, available.changed_at) >= _DNS_GRACE_SECONDS
         if is_stopped or (down and not has_available_pod(deployment)):
             yield locate(snapshot, "Deployment", deployment).report(
                 "CLUSTER-DNS",

@@ -1,6 +1,7 @@
-"""Rules for programs that objects wait for (`awaited_controllers`), and that fail although none of their own pods crashes.
+"""Rules for controllers that are failing even though none of their own pods is crashing.
 
-`diagnose` only reports these findings as causes.
+These are the controllers that other objects wait for (see `awaited_controllers`). `diagnose` reports these findings
+only if they explain another problem.
 """
 
 from __future__ import annotations
@@ -24,16 +25,20 @@ from bevel_tui.records.gateways.external_dns_annotations import announced
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: provisioners name a volume after the uid of its claim, and their helper pods after the volume
+#: provisioners name a volume after its claim's UID, and name their helper pods after the volume
 _VOLUME = LazyRegex(r"pvc-[0-9a-f-]{36}")
-#: external-dns logs the zones that it has found, and at the level debug the records without one [external-dns: provider/aws/aws.go]
+#: external-dns logs the zones that it found and, at debug level, the records that have no zone [external-dns:
+#: provider/aws/aws.go]
 _ZONES = LazyRegex(
     r"record filter for domains: \[(?P<zones>[^\]]*)\]|Skipping record (?P<host>\S+) because no hosted zone"
 )
 
 
-def report_programs_without_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report WL-CREATE from the condition ReplicaFailure, in namespaces whose ReplicaSets and events are not read."""
+def report_controllers_without_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report WL-CREATE for Deployments with a ReplicaFailure condition outside the networks' namespaces.
+
+    The snapshot has no ReplicaSets or events for those namespaces, so the condition is the only evidence.
+    """
     for workload in snapshot.of("Deployment"):
         failure = workload.condition("ReplicaFailure")
         if snapshot.covers(workload.namespace) or workload.ready_replicas or not failure.is_true:
@@ -42,7 +47,7 @@ def report_programs_without_pods(snapshot: ClusterSnapshot, pending: Pending) ->
         remedy: str = find_remedy(message) or UNKNOWN_EVENT
         account = MISSING_ACCOUNT.search(message)
         if account:
-            remedy = f"Create ServiceAccount {account['name']} in namespace {workload.namespace}, as described in the program's installation guide."
+            remedy = f"Create ServiceAccount {account['name']} in namespace {workload.namespace}, as described in the component's installation guide."
         yield locate(snapshot, "Deployment", workload).report(
             "WL-CREATE",
             f"Deployment {workload.name} cannot create its pods: {extract_core_message(message)}.",
@@ -53,12 +58,12 @@ def report_programs_without_pods(snapshot: ClusterSnapshot, pending: Pending) ->
 
 
 def is_failed_helper(pod: Pod) -> bool:
-    """Whether a pod that a storage driver started for one volume has failed."""
+    """Return whether a pod is a failed helper pod that a storage driver started for a single volume."""
     return pod.phase == "Failed" and not pod.owner and bool(_VOLUME.search(pod.name))
 
 
 def find_failed_helpers(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[Pod]:
-    """Yield the failed pods that should have prepared the volume of a pending claim."""
+    """Yield the failed helper pods that should have provisioned the volume for a pending claim."""
     if claim.phase != "Pending":
         return
     volumes = {f"pvc-{claim.uid}"}
@@ -91,7 +96,7 @@ def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report POD-LOG if external-dns skips records of networks because it finds no zone for them."""
+    """Report POD-LOG if external-dns skips a network's records because it cannot find a matching zone."""
     if not any(actor.role == "records" for actor in list_actors(snapshot)):
         return
     services = [service for service in snapshot.of("Service") if snapshot.covers(service.namespace)]
@@ -105,7 +110,7 @@ def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
             pod_namespace, pod_name, _ = key.split("/")
             yield ClusterItem(snapshot.cluster, "Pod", pod_namespace, pod_name).report(
                 "POD-LOG",
-                f"external-dns is running, but finds no matching zone for {skipped_hosts[0]}.",
+                f"external-dns is running, but cannot find a zone for {skipped_hosts[0]}.",
                 "Check that the zone exists in the account that external-dns uses, and that its filters select the zone. "
                 "--domain-filter must match the name of the zone, not only a subdomain in it.",
                 command=kubectl(pod_namespace, f"describe pod {pod_name}"),

@@ -1,4 +1,4 @@
-"""Dependencies between the objects of a snapshot. The search for causes follows them."""
+"""Work out the dependencies between the objects in a snapshot, which root cause analysis then follows."""
 
 from __future__ import annotations
 
@@ -48,12 +48,12 @@ from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEnd
 #: apiserver: NewCallWebhookError. Logs may escape the quotation marks
 _FAILED_WEBHOOK = LazyRegex(r'failed calling webhook \\*"(?P<webhook>[^"\\]+)')
 ROUTES = (*ROUTE_KINDS, "Host")
-#: kinds of cert-manager, from the certificate to the proof that the domain is ours
-RELATED = ("Certificate", "CertificateRequest", "Order", "Challenge")
+#: cert-manager's kinds, in order from the certificate to the domain ownership challenge
+CERT_MANAGER_KINDS = ("Certificate", "CertificateRequest", "Order", "Challenge")
 #: kinds that issue certificates
 ISSUERS = ("Issuer", "ClusterIssuer")
 WORKLOADS = ("Job", "StatefulSet", "Deployment", "DaemonSet", "ReplicaSet")
-#: the field of Karpenter's entries about a pod
+#: the field that marks a Karpenter log entry as being about a specific pod
 _ABOUT_ONE_POD = LazyRegex(r'(?i)"pod": ?["{]')
 #: external-provisioner: getSnapshotSource
 _DATA_SOURCE = LazyRegex(r"DataSource Type (?P<kind>\w+) by Name (?P<name>[\w.-]+)")
@@ -63,31 +63,36 @@ _Planned = tuple[NetworkFacts, SnapshotStep]
 
 
 def parse_key(cluster: str, key: str) -> ClusterItem:
-    """Parse ``Kind/namespace/name``, the format in findings and plans. The prefix ``@cluster/`` refers to another
-    cluster."""
+    """Parse a ``Kind/namespace/name`` key, as used in findings and plans.
+
+    A key that starts with ``@cluster/`` refers to an object in that cluster instead of `cluster`.
+    """
     if key.startswith("@"):
         cluster, _, key = key[1:].partition("/")
     return ClusterItem(cluster, *split_key(key))
 
 
 def locate_release(step: SnapshotStep) -> ClusterItem:
-    """The release that a step installs."""
+    """Return the item for the Helm release that a step installs."""
     return ClusterItem(step.cluster, "Release", step.namespace or "", step.release or "")
 
 
 def list_blamed_nodes(finding: Finding) -> list[ClusterItem]:
-    """The other Kubernetes nodes that a finding is about. Nodes with the same problem share one."""
+    """Return the other Kubernetes nodes that a finding covers. Nodes with the same problem share one finding."""
     return [parse_key(finding.cluster, key) for key in finding.blames] if finding.kind == "Node" else []
 
 
 def locate_finding(finding: Finding) -> ClusterItem:
-    """The thing that a finding is about."""
+    """Return the item that a finding is about."""
     return ClusterItem(finding.cluster, finding.kind, finding.namespace or "", finding.name)
 
 
 @cache_in_snapshot
 def locate_node(snapshot: Snapshot, endpoint: PlannedEndpoint) -> ClusterItem:
-    """The ledger node behind an endpoint. It has a namespace only if another organization in its cluster uses the same name."""
+    """Return the item for the ledger node behind an endpoint.
+
+    The item has a namespace only if another organization in the same cluster has a node with the same name.
+    """
     namespaces = {
         e.service_namespace for e in snapshot.list_endpoints(endpoint.cluster) if e.release == endpoint.release
     }
@@ -101,7 +106,7 @@ def _is_endpoint_of(endpoint: PlannedEndpoint, node: ClusterItem) -> bool:
 
 
 def list_node_services(snapshot: Snapshot, node: ClusterItem) -> Iterator[tuple[ClusterSnapshot, KubeService]]:
-    """Yield the Services of a ledger node, each after its cluster."""
+    """Yield ``(cluster, service)`` for each Service of a ledger node."""
     cluster = snapshot.cluster(node.cluster)
     for endpoint in (endpoint for endpoint in snapshot.list_endpoints(node.cluster) if _is_endpoint_of(endpoint, node)):
         if cluster and (service := cluster.find("Service", endpoint.service_namespace, endpoint.service_name)):
@@ -109,7 +114,7 @@ def list_node_services(snapshot: Snapshot, node: ClusterItem) -> Iterator[tuple[
 
 
 class DependencyGraph:
-    """The dependencies in one snapshot, determined on demand."""
+    """The dependencies between the objects in one snapshot, computed on demand."""
 
     def __init__(self, snapshot: Snapshot) -> None:
         self.snapshot = snapshot
@@ -121,91 +126,100 @@ class DependencyGraph:
         ]
 
     def of(self, subject: ClusterItem) -> Iterator[ClusterItem]:
-        """The direct dependencies of `subject`, the closest first."""
+        """Yield the direct dependencies of `subject`, closest first."""
         if subject.kind == "Cluster":
             return
         cluster = self.snapshot.cluster(subject.cluster)
         if subject.kind == "Host":
-            yield from self._needs_of_host(subject)
+            yield from self._list_host_dependencies(subject)
         elif subject.kind == "Release":
-            yield from self._needs_of_release(subject)
+            yield from self._list_release_dependencies(subject)
         elif subject.kind == "Ledger":
-            yield from self._needs_of_ledger(subject)
+            yield from self._list_ledger_dependencies(subject)
         elif cluster is not None and subject.kind == "Domain":
             yield from _list_record_sources(cluster, subject.name)
         elif cluster is not None and subject.kind != "Vault":
-            yield from self._needs_of_object(cluster, subject)
+            yield from self._list_object_dependencies(cluster, subject)
         yield locate_cluster(subject.cluster)
 
     def find_pod(self, subject: ClusterItem) -> Pod | None:
-        """The pod that a dependency names. None if it is missing, and for other kinds."""
+        """Return the pod that `subject` refers to, or None if the pod is missing or `subject` is not a pod."""
         if subject.kind != "Pod":
             return None
         return self._get_cluster(subject.cluster).find("Pod", subject.namespace, subject.name)
 
     def list_nearest(self, finding: Finding) -> Iterator[ClusterItem]:
-        """What a finding blames, the webhooks that it quotes, the dependencies of its object, the snapshot from which its volume
-        cannot be restored, and the DNS server if a lookup has failed."""
-        here = locate_finding(finding)
+        """Yield the items to examine first when looking for the cause of a finding.
+
+        In order, these are the objects that the finding blames, the webhooks in its evidence, the dependencies of its
+        object, the data source from which its volume cannot be restored, and the DNS server if a lookup failed.
+        """
+        own_item = locate_finding(finding)
         cluster = self._get_cluster(finding.cluster)
         yield from (parse_key(finding.cluster, blamed) for blamed in finding.blames)
         hooks = {match["webhook"] for match in map(_FAILED_WEBHOOK.search, finding.evidence) if match}
         for kind, config in list_objects(cluster, WEBHOOK_KINDS if hooks else ()):
             if hooks.intersection(hook.text("name") for hook in config.parts("webhooks")):
                 yield locate(cluster, kind, config)
-        yield from self.of(here)
+        yield from self.of(own_item)
         for match in filter(None, map(_DATA_SOURCE.search, finding.evidence)):
-            yield here._replace(kind=match["kind"], name=match["name"])
-        if finding.namespace != "kube-system" and find_failed_lookup(finding):  # the DNS server does not need itself
+            yield own_item._replace(kind=match["kind"], name=match["name"])
+        if finding.namespace != "kube-system" and find_failed_lookup(
+            finding
+        ):  # the DNS server does not depend on itself
             yield from (locate(cluster, "Deployment", obj) for obj in filter(is_name_server, cluster.of("Deployment")))
 
     def list_ledger_pods(self, subject: ClusterItem) -> Iterator[ClusterItem]:
-        """The pods in which a ledger node runs. Empty for other things."""
+        """Yield the pods that run a ledger node, or nothing if `subject` is not a ledger node."""
         if subject.kind == "Ledger":
             for cluster, service in list_node_services(self.snapshot, subject):
                 yield from _locate_selected(cluster, "Pod", service.namespace, service.selector)
 
     def is_ledger_pod(self, pod: ClusterItem) -> bool:
-        """Whether a pod is behind an endpoint of a network."""
+        """Return whether a pod serves one of a network's endpoints."""
         releases = {
             e.release for e in self.snapshot.list_endpoints(pod.cluster) if e.service_namespace == pod.namespace
         }
         return any(pod in self.list_ledger_pods(ClusterItem(pod.cluster, "Ledger", "", name)) for name in releases)
 
     def _get_cluster(self, name: str) -> ClusterSnapshot:
-        """A cluster that was not observed has no objects."""
+        """Return the snapshot of a cluster, or an empty snapshot if the cluster was not observed."""
         return self.snapshot.cluster(name) or ClusterSnapshot(name, 0.0)
 
     # ------------------------------------------------------------ objects
 
-    def _needs_of_object(self, cluster: ClusterSnapshot, subject: ClusterItem) -> Iterator[ClusterItem]:
+    def _list_object_dependencies(self, cluster: ClusterSnapshot, subject: ClusterItem) -> Iterator[ClusterItem]:
         obj = cluster.find(subject.kind, subject.namespace, subject.name)
-        yield from self._locate_programs(cluster, subject, Pod(obj))
+        yield from self._locate_controllers(cluster, subject, Pod(obj))
         yield from _list_certificate_objects(cluster, subject)
         if obj is None:
             yield from _list_secret_definitions(cluster, subject)
-            yield from self._steps_that_create(subject)
+            yield from self._locate_creators(subject)
             yield from _list_kustomizations(cluster, subject)
         elif isinstance(obj, Pod):
-            yield from self._needs_of_pod(cluster, obj)
+            yield from self._list_pod_dependencies(cluster, obj)
         elif isinstance(obj, Workload):
-            yield from self._needs_of_workload(cluster, subject, obj)
+            yield from self._list_workload_dependencies(cluster, subject, obj)
         elif isinstance(obj, KubeService):
-            yield from self._needs_of_service(cluster, subject, obj.selector)
+            yield from self._list_service_dependencies(cluster, subject, obj.selector)
         elif subject.kind in ROUTE_KINDS:
-            yield from _list_route_needs(cluster, subject, obj)
+            yield from _list_route_dependencies(cluster, subject, obj)
         else:
-            yield from _list_other_needs(cluster, subject, obj)
+            yield from _list_other_dependencies(cluster, subject, obj)
         if subject.namespace:
             yield ClusterItem(subject.cluster, "Namespace", "", subject.namespace)
 
-    def _locate_programs(self, cluster: ClusterSnapshot, subject: ClusterItem, waiting: Pod) -> Iterator[ClusterItem]:
-        """The programs for which an object waits. Of a network plugin, which runs on every node, only the pod on the same
-        node."""
+    def _locate_controllers(
+        self, cluster: ClusterSnapshot, subject: ClusterItem, waiting: Pod
+    ) -> Iterator[ClusterItem]:
+        """Yield the workloads of the controllers that an object is waiting for.
+
+        For a DaemonSet such as a network plugin, yield only the pod that runs on the same node as the object.
+        """
         node = subject.name if subject.kind == "Node" else waiting.pod_spec.node_name
         for program in list_programs(cluster, subject.key):
-            if program.role == "autoscaler" and not _owes_node(cluster, program, waiting):
-                continue  # its other problems are not the cause
+            if program.role == "autoscaler" and not _is_waiting_for_scale_up(cluster, program, waiting):
+                continue  # the autoscaler's other problems are not the cause
             for workload in (parse_key(subject.cluster, key) for key in program.workloads):
                 if workload.kind == "DaemonSet" and node:
                     yield from self._locate_agent(cluster, workload, node, program.role)
@@ -215,20 +229,20 @@ class DependencyGraph:
     def _locate_agent(
         self, cluster: ClusterSnapshot, agents: ClusterItem, node: str, role: str
     ) -> Iterator[ClusterItem]:
-        for dependency in self._needs_of_object(cluster, agents):
+        for dependency in self._list_object_dependencies(cluster, agents):
             pod = self.find_pod(dependency)
-            # the failure of a mount already quotes the log of its running driver
+            # if the driver is running, the finding about the failed mount already quotes its log
             if pod and pod.pod_spec.node_name == node and not (role == "mounts" and pod.is_ready):
                 yield dependency
 
-    def _needs_of_workload(
+    def _list_workload_dependencies(
         self, cluster: ClusterSnapshot, subject: ClusterItem, workload: Workload
     ) -> Iterator[ClusterItem]:
         account = workload.spec.text("serviceAccountName")
         if account and cluster.find("ServiceAccount", subject.namespace, account) is None:
             yield subject._replace(kind="ServiceAccount", name=account)
         yield from self._owned_objects.get(subject, ())
-        if not cluster.covers(subject.namespace):  # snapshots omit ReplicaSets of the cluster's own programs
+        if not cluster.covers(subject.namespace):  # snapshots do not include the ReplicaSets of cluster components
             yield from _locate_selected(cluster, "Pod", subject.namespace, workload.match_labels)
 
     @cached_property
@@ -236,15 +250,18 @@ class DependencyGraph:
         owned: dict[ClusterItem, list[ClusterItem]] = {}
         for cluster, kind in product(self.snapshot.clusters, ("Pod", "ReplicaSet")):
             for obj in cluster.of(kind):
-                here = locate(cluster, kind, obj)
+                own_item = locate(cluster, kind, obj)
                 owner = obj.owner
-                owned.setdefault(here._replace(kind=owner.kind, name=owner.name), []).append(here)
+                owned.setdefault(own_item._replace(kind=owner.kind, name=owner.name), []).append(own_item)
         return owned
 
-    def _needs_of_service(
+    def _list_service_dependencies(
         self, cluster: ClusterSnapshot, subject: ClusterItem, selector: Mapping[str, str]
     ) -> Iterator[ClusterItem]:
-        """The pods that a Service selects, their workloads even if these have no pods, and the missing workloads of its release."""
+        """Yield the pods and workloads that a Service selects, then any workloads that are missing from its release.
+
+        A workload is included even if it has no pods.
+        """
         if not selector:
             return
         yield from _locate_selected(cluster, "Pod", subject.namespace, selector)
@@ -252,37 +269,40 @@ class DependencyGraph:
         for kind in ("StatefulSet", "Deployment", "DaemonSet"):
             workloads += _locate_selected(cluster, kind, subject.namespace, selector)
         yield from workloads
-        for _, step in self._list_makers(subject):
+        for _, step in self._list_creating_steps(subject):
             for planned in _locate_rendered(step, WORKLOADS):
                 if cluster.find(planned.kind, planned.namespace, planned.name) is None:
                     yield planned
         if not workloads:  # Helm creates a Service before its workload, which the API server may then reject
             yield subject._replace(kind="Release")
 
-    def _needs_of_pod(self, cluster: ClusterSnapshot, pod: Pod) -> Iterator[ClusterItem]:
-        here = locate(cluster, "Pod", pod)
+    def _list_pod_dependencies(self, cluster: ClusterSnapshot, pod: Pod) -> Iterator[ClusterItem]:
+        own_item = locate(cluster, "Pod", pod)
         for kind, name in list_mounted_objects(pod):
-            if kind == "PersistentVolumeClaim" or is_missing(cluster, kind, here.namespace, name):
-                yield here._replace(kind=kind, name=name)
+            if kind == "PersistentVolumeClaim" or is_missing(cluster, kind, own_item.namespace, name):
+                yield own_item._replace(kind=kind, name=name)
         workload = workload_of(cluster, pod, "Pod")
         if self._changed:
-            read = {here._replace(kind=kind, name=name) for kind, name in (*list_read_objects(pod), workload)}
+            read = {own_item._replace(kind=kind, name=name) for kind, name in (*list_read_objects(pod), workload)}
             yield from (subject for subject, _ in self._changed if subject in read)
         account = pod.pod_spec.service_account
-        if account and is_missing(cluster, "ServiceAccount", here.namespace, account):
-            yield here._replace(kind="ServiceAccount", name=account)
-        yield from self._missing_job_results(cluster, here._replace(kind=workload[0], name=workload[1]))
+        if account and is_missing(cluster, "ServiceAccount", own_item.namespace, account):
+            yield own_item._replace(kind="ServiceAccount", name=account)
+        yield from self._list_missing_job_results(cluster, own_item._replace(kind=workload[0], name=workload[1]))
         node = pod.pod_spec.node_name
         if node:
             yield ClusterItem(cluster.cluster, "Node", "", node)
 
-    def _missing_job_results(self, cluster: ClusterSnapshot, workload: ClusterItem) -> Iterator[ClusterItem]:
-        """Missing objects that the Jobs of a workload's release, or of those before it, should have created. Bevel's init containers wait for
-        them without mounting them. Jobs are excluded, because they create these objects."""
-        for network, step in self._list_makers(workload) if workload.kind != "Job" else ():
+    def _list_missing_job_results(self, cluster: ClusterSnapshot, workload: ClusterItem) -> Iterator[ClusterItem]:
+        """Yield the missing objects that Jobs in a workload's release, or in a preceding release, should have created.
+
+        Bevel's init containers wait for these objects without mounting them. Nothing is yielded if the workload is
+        itself a Job, because Jobs are what create the objects.
+        """
+        for network, step in self._list_creating_steps(workload) if workload.kind != "Job" else ():
             needed_steps = self._list_needed_steps(network, step)
-            for maker in (step, *(needed for needed in needed_steps if needed.organization == step.organization)):
-                yield from list_missing(cluster, maker.produces)
+            for creator in (step, *(needed for needed in needed_steps if needed.organization == step.organization)):
+                yield from list_missing(cluster, creator.produces)
 
     # ------------------------------------------------------------ plans
 
@@ -295,34 +315,36 @@ class DependencyGraph:
         return {locate_release(step): (network, step) for network, step in self._planned if step.release}
 
     @cached_property
-    def _makers(self) -> dict[tuple[str, str], list[_Planned]]:
+    def _creating_steps(self) -> dict[tuple[str, str], list[_Planned]]:
         return group_pairs(
             ((step.cluster, key), (network, step))
             for network, step in self._planned
             for key in (*step.renders, *step.produces)
         )
 
-    def _list_makers(self, subject: ClusterItem) -> list[_Planned]:
-        return self._makers.get((subject.cluster, subject.key), [])
+    def _list_creating_steps(self, subject: ClusterItem) -> list[_Planned]:
+        return self._creating_steps.get((subject.cluster, subject.key), [])
 
     def _list_needed_steps(self, network: NetworkFacts, step: SnapshotStep) -> list[SnapshotStep]:
         return [self._steps[network.name, need] for need in step.needs if (network.name, need) in self._steps]
 
-    def _steps_that_create(self, subject: ClusterItem) -> Iterator[ClusterItem]:
-        """The step that should have created a missing object. Not for rendered objects of installed releases, because
-        these were deleted later."""
-        for network, step in self._list_makers(subject):
+    def _locate_creators(self, subject: ClusterItem) -> Iterator[ClusterItem]:
+        """Yield the releases and workloads that should have created a missing object.
+
+        Installed releases that render the object are skipped, because the object must have been deleted afterwards.
+        """
+        for network, step in self._list_creating_steps(subject):
             if subject.kind != "Job" and subject.key in step.renders and self._is_installed(step):
                 continue
             if step.release:
                 yield from (*_locate_rendered(step, WORKLOADS), locate_release(step))
             else:
-                yield from self._preceding_releases(network, step)
+                yield from self._list_preceding_releases(network, step)
 
     def _is_installed(self, step: SnapshotStep) -> bool:
         return find_deployed(self._get_cluster(step.cluster), step) is not None
 
-    def _preceding_releases(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[ClusterItem]:
+    def _list_preceding_releases(self, network: NetworkFacts, step: SnapshotStep) -> Iterator[ClusterItem]:
         visited: set[str] = set()
         waiting = deque(self._list_needed_steps(network, step))
         while waiting:
@@ -335,7 +357,7 @@ class DependencyGraph:
             else:
                 waiting += self._list_needed_steps(network, needed)
 
-    def _needs_of_release(self, release: ClusterItem) -> Iterator[ClusterItem]:
+    def _list_release_dependencies(self, release: ClusterItem) -> Iterator[ClusterItem]:
         yield from self._find_flux_release(release)
         if release not in self._releases:
             return
@@ -343,10 +365,10 @@ class DependencyGraph:
         yield from _locate_rendered(step, {*WORKLOADS, "PersistentVolumeClaim", "Service"})
         if not self._is_installed(step):
             cluster = self._get_cluster(step.cluster)
-            if not is_installed(cluster, step):  # HELM-MISSING is reported at the first missing release of the cluster
+            if not is_installed(cluster, step):  # HELM-MISSING is reported on the cluster's first missing release
                 missing = [one for one in list_planned_releases(network, cluster) if not is_installed(cluster, one)]
                 yield from map(locate_release, missing[:1])
-            yield from self._preceding_releases(network, step)
+            yield from self._list_preceding_releases(network, step)
 
     def _find_flux_release(self, release: ClusterItem) -> Iterator[ClusterItem]:
         cluster = self._get_cluster(release.cluster)
@@ -356,24 +378,24 @@ class DependencyGraph:
 
     # ------------------------------------------------------------ addresses
 
-    def _needs_of_host(self, host: ClusterItem) -> Iterator[ClusterItem]:
+    def _list_host_dependencies(self, host: ClusterItem) -> Iterator[ClusterItem]:
         for network in self.snapshot.networks:
             for endpoint in network.endpoints:
                 if host.cluster == endpoint.cluster and is_address(host.name.partition(":")[0]):
                     if host.name.endswith(f":{endpoint.port}") or host.name in {endpoint.host, endpoint.id}:
-                        yield from self._needs_of_endpoint(network, endpoint)
+                        yield from self._list_endpoint_dependencies(network, endpoint)
                 elif host.name in {endpoint.host, endpoint.id, f"{endpoint.host}:{endpoint.port}"}:
                     own_host = ClusterItem(endpoint.cluster, "Host", "", endpoint.host)
                     if own_host != host:
                         yield own_host
-                    yield from self._needs_of_endpoint(network, endpoint)
+                    yield from self._list_endpoint_dependencies(network, endpoint)
 
-    def _needs_of_endpoint(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[ClusterItem]:
-        """The objects behind a host name of the ledger: the gateway's Service, then the component's."""
+    def _list_endpoint_dependencies(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[ClusterItem]:
+        """Yield the objects behind a ledger endpoint, in order from its domain and gateway to the component itself."""
         domain = network.domains.get(endpoint.cluster)
         if domain:
             yield ClusterItem(endpoint.cluster, "Domain", "", domain)
-        yield from _list_claiming_routes(self._get_cluster(endpoint.cluster), endpoint)
+        yield from _list_matching_routes(self._get_cluster(endpoint.cluster), endpoint)
         yield from self._find_damaged_routes(network, endpoint)
         if endpoint.gateway:
             yield parse_key(endpoint.cluster, f"Service/{endpoint.gateway}")
@@ -385,7 +407,7 @@ class DependencyGraph:
             yield from (release, *_locate_rendered(step, WORKLOADS))
 
     def _find_damaged_routes(self, network: NetworkFacts, endpoint: PlannedEndpoint) -> Iterator[ClusterItem]:
-        """The changed and deleted routes of an endpoint's release, and of the release that adds routes to it."""
+        """Yield the changed or deleted routes in an endpoint's release, and in any release that adds routes for it."""
         place = (endpoint.cluster, endpoint.service_namespace)
         releases = {endpoint.release}
         for step in network.steps:
@@ -397,12 +419,15 @@ class DependencyGraph:
                 yield changed
 
     def _find_deleted_routes(self, step: SnapshotStep) -> list[ClusterItem]:
-        """The missing objects of an installed release, if a route is among them. HELM-GONE is reported at any one of them."""
+        """Return all objects missing from an installed release, provided that at least one of them is a route.
+
+        All of them are needed, because HELM-GONE can be reported on any one.
+        """
         missing = [item for item in list_missing(self._get_cluster(step.cluster), step.renders) if item.kind != "Job"]
         return missing if any(item.kind in ROUTES for item in missing) and self._is_installed(step) else []
 
-    def _needs_of_ledger(self, subject: ClusterItem) -> Iterator[ClusterItem]:
-        """The pods and endpoints of a ledger's node and the programs that it waits for, then all others in its network."""
+    def _list_ledger_dependencies(self, subject: ClusterItem) -> Iterator[ClusterItem]:
+        """Yield a ledger node's pods, its hosts and the controllers it waits for, then the network's other nodes."""
         yield from self.list_ledger_pods(subject)
         cluster = self._get_cluster(subject.cluster)
         for network in self.snapshot.networks:
@@ -411,7 +436,7 @@ class DependencyGraph:
                 continue
             for endpoint in own_endpoints:
                 yield ClusterItem(endpoint.cluster, "Host", "", endpoint.host)
-            yield from self._locate_programs(cluster, subject, Pod())
+            yield from self._locate_controllers(cluster, subject, Pod())
             for endpoint in network.endpoints:
                 if endpoint not in own_endpoints:
                     yield locate_node(self.snapshot, endpoint)
@@ -429,19 +454,19 @@ def _locate_rendered(step: SnapshotStep, kinds: Container[str]) -> list[ClusterI
 
 
 def list_missing(cluster: ClusterSnapshot, keys: Iterable[str]) -> list[ClusterItem]:
-    """The objects with these keys that do not exist."""
+    """Return the items for those of the given keys whose objects do not exist."""
     return [parse_key(cluster.cluster, key) for key in keys if is_missing(cluster, *split_key(key))]
 
 
 def _has_routes_of(step: SnapshotStep, release: str) -> bool:
-    """Whether a step installs a release, or one that is named after it and only has routes."""
+    """Return whether a step installs `release`, or a routes-only release that is named after it."""
     is_named_after_it = (step.release or "").rpartition("-")[0] == release
     return step.release == release or (is_named_after_it and len(_locate_rendered(step, ROUTES)) == len(step.renders))
 
 
 def _list_certificate_objects(cluster: ClusterSnapshot, subject: ClusterItem) -> Iterator[ClusterItem]:
-    """The objects of cert-manager that belong to an object or create a Secret, and the issuers of a certificate."""
-    for kind, obj in list_objects(cluster, RELATED):
+    """Yield the cert-manager objects that `subject` owns or that create it, plus the issuers if it is a certificate."""
+    for kind, obj in list_objects(cluster, CERT_MANAGER_KINDS):
         creates_it = subject.kind == "Secret" and obj.spec.text("secretName") == subject.name
         if (obj.namespace or "") == subject.namespace and (creates_it or is_owned_by(obj, subject.kind, subject.name)):
             yield locate(cluster, kind, obj)
@@ -455,16 +480,16 @@ def _list_secret_definitions(cluster: ClusterSnapshot, missing: ClusterItem) -> 
 
 
 def _list_kustomizations(cluster: ClusterSnapshot, missing: ClusterItem) -> Iterator[ClusterItem]:
-    """The Kustomizations that may have a missing Secret or ConfigMap."""
+    """Yield the Kustomizations that might define a missing Secret or ConfigMap."""
     for obj in cluster.of("Kustomization"):
         if missing.kind in {"Secret", "ConfigMap"} and find_target_namespace(obj) == missing.namespace:
             yield locate(cluster, "Kustomization", obj)
 
 
-def _list_other_needs(cluster: ClusterSnapshot, subject: ClusterItem, obj: KubeObject) -> Iterator[ClusterItem]:
+def _list_other_dependencies(cluster: ClusterSnapshot, subject: ClusterItem, obj: KubeObject) -> Iterator[ClusterItem]:
     if subject.kind == "ExternalSecret" and (store := find_store(obj)):
         yield ClusterItem(subject.cluster, store.kind, store.namespace or "", store.name)
-    elif subject.kind == "HelmRelease":  # it lacks its newest changes if the error of a Kustomization names it
+    elif subject.kind == "HelmRelease":  # the HelmRelease is out of date if a Kustomization's error mentions it
         for kustomization in cluster.of("Kustomization"):
             if f"{subject.key} " in kustomization.condition("Ready").message:
                 yield locate(cluster, "Kustomization", kustomization)
@@ -475,7 +500,9 @@ def _list_other_needs(cluster: ClusterSnapshot, subject: ClusterItem, obj: KubeO
             yield ClusterItem(subject.cluster, "StorageClass", "", class_name)
 
 
-def _list_route_needs(cluster: ClusterSnapshot, subject: ClusterItem, route: KubeObject) -> Iterator[ClusterItem]:
+def _list_route_dependencies(
+    cluster: ClusterSnapshot, subject: ClusterItem, route: KubeObject
+) -> Iterator[ClusterItem]:
     class_name = route.spec.text("ingressClassName")
     if class_name:
         yield ClusterItem(subject.cluster, "IngressClass", "", class_name)
@@ -485,8 +512,8 @@ def _list_route_needs(cluster: ClusterSnapshot, subject: ClusterItem, route: Kub
         yield from _list_certificate_objects(cluster, subject._replace(kind="Secret", name=entry.text("secretName")))
 
 
-def _list_claiming_routes(cluster: ClusterSnapshot, endpoint: PlannedEndpoint) -> Iterator[ClusterItem]:
-    """The Ingresses and Mappings with this host, after the gateway's Listeners."""
+def _list_matching_routes(cluster: ClusterSnapshot, endpoint: PlannedEndpoint) -> Iterator[ClusterItem]:
+    """Yield the gateway's Listeners, then the routes that match the endpoint's host or TCP port."""
     yield from (locate(cluster, "Listener", listener) for listener in cluster.of("Listener"))
     for kind, route in list_objects(cluster, ROUTE_KINDS):
         has_port = kind == "TCPRoute" and any(each.port == endpoint.port for each in read_routes(kind, [route]))
@@ -495,8 +522,11 @@ def _list_claiming_routes(cluster: ClusterSnapshot, endpoint: PlannedEndpoint) -
 
 
 def _list_record_sources(cluster: ClusterSnapshot, domain: str) -> Iterator[ClusterItem]:
-    """The Services from which external-dns creates the domain's records. Without any, the Ingresses of the domain that
-    have no address. Then the external-dns whose filter includes the domain."""
+    """Yield the objects that a domain's DNS records depend on.
+
+    First come the Services from which external-dns creates the records or, if there are none, the domain's Ingresses
+    that have no address. They are followed by the external-dns instances whose filter includes the domain.
+    """
     services = [locate(cluster, "Service", s) for s in cluster.of("Service") if _has_name_in(domain, announced(s))]
     yield from services
     for route in () if services else cluster.of("Ingress"):
@@ -512,8 +542,12 @@ def _has_name_in(domain: str, hosts: Iterable[str]) -> bool:
     return any(f".{host.strip('.')}".endswith(f".{domain}") for host in hosts)
 
 
-def _owes_node(cluster: ClusterSnapshot, autoscaler: AwaitedProgram, pod: Pod) -> bool:
-    """Whether an autoscaler has promised a node for a pod, or has a lasting problem and has not answered a pod that lacks room."""
+def _is_waiting_for_scale_up(cluster: ClusterSnapshot, autoscaler: AwaitedProgram, pod: Pod) -> bool:
+    """Return whether a pending pod is waiting for the autoscaler to add a node.
+
+    This is the case if the autoscaler has announced a node for the pod, or if it has a persistent problem and has not
+    reacted to a pod that does not fit on any node.
+    """
     if waits_for_node(cluster, pod):
         return True
     if not is_ignored_by_autoscaler(cluster, pod) or any(map(is_failure, list_mentions(cluster, autoscaler, pod))):
@@ -525,18 +559,18 @@ def _owes_node(cluster: ClusterSnapshot, autoscaler: AwaitedProgram, pod: Pod) -
 
 
 def is_address(host: str) -> bool:
-    """Whether a host is an IPv4 address."""
+    """Return whether a host is an IPv4 address."""
     parts = host.split(".")
     return len(parts) == 4 and all(part.isdigit() for part in parts)
 
 
 def list_route_hosts(route: KubeObject, kind: str) -> list[str]:
-    """The host names in an object with routes, without ports."""
+    """Return the hostnames that a route object serves, without ports."""
     hosts = (each.host.partition(":")[0] for each in read_routes(kind, [route]))
     return [host for host in dict.fromkeys(hosts) if host not in ("", "*")]
 
 
 def list_backend_services(route: KubeObject, kind: str) -> Iterable[str]:
-    """The Services (``namespace/name``) to which an object with routes leads."""
+    """Return the backend Services of a route object as ``namespace/name``."""
     backends = (each.backend for each in read_routes(kind, [route]))
     return tuple(dict.fromkeys(f"{backend.namespace}/{backend.service}" for backend in backends if backend))

@@ -1,4 +1,7 @@
-"""Rule EXPOSED: organizations that offer more to strangers than they need to. The checks decide this, so that all commands agree."""
+"""The EXPOSED rule, for organizations that expose more to outsiders than they need to.
+
+The rule only summarizes the results of the exposure checks, so that all commands agree.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,7 @@ _PRESET_OPTION = " --preset FILE"
 
 
 def report_exposed_organizations(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report each organization once, with all of its checks that have found something open."""
+    """Report one finding per organization that combines all of its failed exposure checks and warnings."""
     exposures = (c for c in snapshot.checks if c.category == "exposure" and c.status in {"warning", "failed"})
     groups = group_pairs(((check.cluster, check.facts.get("organization", check.target)), check) for check in exposures)
     for (cluster, organization), results in groups.items():
@@ -29,7 +32,10 @@ def report_exposed_organizations(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def _use_stored_preset(snapshot: Snapshot, cluster: str, organization: str, command: str) -> str:
-    """Make a check's command work when it is pasted. A check does not know where the preset is."""
+    """Replace ``--preset FILE`` in a check's command with the network's name, so that the command can be run as is.
+
+    Checks use the placeholder because they do not know where the preset is.
+    """
     for network in snapshot.networks:
         is_member = cluster in network.clusters and organization in network.organizations
         if is_member and command.startswith(_PROGRAM) and _PRESET_OPTION in command:

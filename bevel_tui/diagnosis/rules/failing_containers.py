@@ -1,4 +1,7 @@
-"""Rules POD-*: failing containers. They use container states and conditions. Events only provide the reasons."""
+"""Rules for failing containers (POD-*).
+
+Problems are detected from container states and pod conditions. Events are used only to explain them.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +29,7 @@ from bevel_tui.diagnosis.object_fields import (
     workload_of,
 )
 from bevel_tui.diagnosis.relations.rollouts import is_newly_ready, is_replaced
-from bevel_tui.diagnosis.rules.fallback_rules import JUDGED
+from bevel_tui.diagnosis.rules.fallback_rules import HANDLED_EVENT_REASONS
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE, find_purpose
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Pod
@@ -34,20 +37,20 @@ from bevel_tui.records.pods import RESOURCE_FIELDS
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
 from bevel_tui.records.text.quantities import number
 
-#: number of failures after which a container no longer counts as waiting for another object
+#: number of failures after which a container is no longer assumed to be waiting for another object
 TRIES = 3
-#: seconds for which a running pod may be unready, and that a deleted pod gets after its grace period
+#: how many seconds a running pod may stay unready, and how many a deleted pod may outlive its grace period
 UNREADY = 180.0
 GONE = 120.0
-#: whether a sandbox fails because of its network or because of the container runtime
+#: distinguishes sandbox failures caused by the network from those caused by the container runtime
 _NETWORK = LazyRegex(r"(?i)\bnetwork\b|\bcni\b|hostport")
 #: kubelet: kuberuntime_manager.go, "Container %s failed liveness probe, will be restarted"
 _PROBE_KILL = LazyRegex(r"\b(?P<probe>liveness|startup) probe")
 _FAILED_STOPS = frozenset({"FailedKillPod", "FailedPreStopHook"})
 _PROBE_TIMEOUT = LazyRegex(r"(?i)deadline exceeded|time(?:d )?out")
 _CHECK_SLOW_PROBE = (
-    "If the program is responding too slowly, raise its container's CPU and memory limits, check its disk, or "
-    "raise the probe's timeoutSeconds. If the program is idle, check that the node can connect to the pod "
+    "If the container is responding too slowly, raise its CPU and memory limits, check its disk, or "
+    "raise the probe's timeoutSeconds. If the container is idle, check that the node can connect to the pod "
     "(firewalls, network plugin)."
 )
 _CHECK_FULL_DISK = (
@@ -61,28 +64,28 @@ _TRACE_SCRIPT = (
     "The container's log is empty. Run its start script with sh -x to find the command that fails. "
     "Scripts often fail when they change files from a ConfigMap or Secret, which are read-only."
 )
-_UNHEALTHY_ANSWER = LazyRegex(r"\s5\d\d\b|\bnot (?:ready|live|healthy)\b")
+_UNHEALTHY_RESPONSE = LazyRegex(r"\s5\d\d\b|\bnot (?:ready|live|healthy)\b")
 _WRONG_PATH = LazyRegex(r"statuscode: 404")
 _REFUSED_PROBE = LazyRegex(r"dial tcp (?!127\.)\S+:(?P<port>\d+): connect: connection refused")
 _LISTENING = LazyRegex(r"(?i)\blistening (?:on|at):? (?:\w+://)?([\w.:\[\]]*:\d{2,5})\b")
-#: reasons of warnings that do not explain why a container exits
-_HARMLESS = frozenset({"DNSConfigForming", "FailedToRetrieveImagePullSecret", "ProbeWarning", *_FAILED_STOPS})
-#: programs that reserve memory for every file that they may open, and the seconds within which they do so
-_SIZED_BY_FILES = LazyRegex(r"haproxy|couchdb|mysql|rabbitmq")
-_STARTING = 30.0
-_KILLED = 137
-#: exit codes of programs that could not write a last message: 128 plus the number of a signal [signal(7)]
+#: warning event reasons that do not explain why a container exits
+_HARMLESS_REASONS = frozenset({"DNSConfigForming", "FailedToRetrieveImagePullSecret", "ProbeWarning", *_FAILED_STOPS})
+#: servers that allocate memory in proportion to the open file limit, and how soon after startup they do so
+_SIZED_BY_FILE_LIMIT = LazyRegex(r"haproxy|couchdb|mysql|rabbitmq")
+_STARTUP_SECONDS = 30.0
+_SIGKILL_EXIT_CODE = 137
+#: exit codes of processes that were killed before they could log an error: 128 plus the signal number [signal(7)]
 _SIGNALS = {
-    132: "the processor does not support one of its instructions (SIGILL)",
-    135: "it could not access a file that is mapped into its memory (SIGBUS)",
-    _KILLED: "it was killed (SIGKILL)",
+    132: "the CPU does not support one of its instructions (SIGILL)",
+    135: "it could not access a memory-mapped file (SIGBUS)",
+    _SIGKILL_EXIT_CODE: "it was killed (SIGKILL)",
     139: "it crashed with a segmentation fault (SIGSEGV)",
 }
 
 
 def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report POD-CRASH, POD-INIT, POD-OOM and POD-START."""
-    # init containers may wait for keys or certificates that are still to be created
+    """Report containers that crash, run out of memory or cannot start (POD-CRASH, POD-INIT, POD-OOM, POD-START)."""
+    # init containers may be waiting for keys or certificates that have not been created yet
     waiting_namespaces = {ref.namespace for ref in pending if ref.kind in {"Secret", "ConfigMap"}}
     for pod in snapshot.of("Pod"):
         for finding in _report_pod(snapshot, pod, TRIES):
@@ -91,10 +94,13 @@ def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> It
 
 
 def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report a failing container at its first failure, if the ledger has stopped without its node. Nothing waits for others then."""
+    """Report a container after its first failure if the ledger is down because of the container's node.
+
+    In that case, the container cannot just be waiting for other objects.
+    """
     for state in (state for network in snapshot.networks for state in judge_health(snapshot, network).culprits):
         cluster = snapshot.cluster(state.cluster)
-        if cluster is None or state.pod:  # a pod that has been ready since its last failure has another problem
+        if cluster is None or state.pod:  # a pod that became ready after its last failure has a different problem
             continue
         for pod in cluster.of("Pod"):
             kind, name = workload_of(cluster, pod, "Pod")
@@ -103,14 +109,18 @@ def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def _report_pod(snapshot: ClusterSnapshot, pod: Pod, tries: int) -> list[Finding]:
-    """At most one finding. A container that does not reach another one in its pod fails because of that one."""
+    """Return at most one finding for a pod's failing containers.
+
+    A container that cannot connect to another container in the pod is considered last, because the other one is the
+    cause.
+    """
     statuses = () if pod.has_ended else pod.all_statuses
     findings = filter(None, (_report_container(snapshot, pod, status, tries) for status in statuses))
     return sorted(findings, key=lambda finding: states_failed_local_connection(finding.facts.quotation))[:1]
 
 
 def _report_container(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, tries: int) -> Finding | None:
-    ended = _find_last_end(container)
+    ended = _find_last_termination(container)
     was_refused = ended.reason in {"StartError", "ContainerCannotRun"} and not container.is_ready
     if was_refused or container.waiting.reason in {"RunContainerError", "StartError"}:
         message = ended.message or container.waiting.message  # a back-off message only describes the next attempt
@@ -125,12 +135,12 @@ def _keeps_crashing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerSta
     if not has_failed_last_run(container) or count_failures(container) < tries:
         return False
     if pod.phase == "Running" and _find_probe_kill(snapshot, pod) is not None:
-        return False  # POD-LIVENESS
+        return False  # reported as POD-LIVENESS instead
     return container.waiting.reason == "CrashLoopBackOff" or not (container.running and container.is_ready)
 
 
 def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
-    exit_code = _find_last_end(container).exit_code
+    exit_code = _find_last_termination(container).exit_code
     log = read_log(snapshot, pod, container.name)
     lines = select_error_lines(log)
     warning = find_unusual_warning(snapshot, pod)
@@ -139,13 +149,15 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.restarts else "")
     if not reason and f"{pod.namespace}/{pod.name}/{container.name}" not in snapshot.logs:
         remedy = _UNAVAILABLE_LOG
-    elif not (exit_code or lines or warning):  # Besu does so [besu: RocksDBTransaction, System.exit(0)]
+    elif not (
+        exit_code or lines or warning
+    ):  # Besu exits this way when its disk is full [besu: RocksDBTransaction, System.exit(0)]
         remedy = _CHECK_FULL_DISK
         arguments = f"delete pod {pod.name}"
     elif not log and not reason:
         remedy = _TRACE_SCRIPT
     code, title = ("POD-INIT", "Init container") if container in pod.init_statuses else ("POD-CRASH", "Container")
-    failure = f"fails repeatedly (exit code {exit_code}, {count} times)"
+    failure = f"has failed {count} times (exit code {exit_code})"
     if count < 2:
         failure = f"has failed (exit code {exit_code})"
     return locate(snapshot, "Pod", pod).report(
@@ -159,7 +171,11 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
 
 
 def _explain_crash(exit_code: int, lines: Sequence[str], warning: str) -> tuple[str, str]:
-    """The reason and the remedy. If the log has no error, a signal and a warning about the pod come first."""
+    """Return the reason and the remedy for a crash.
+
+    If the log contains no error, the reason starts with the pod's warning event and the signal that killed the
+    container.
+    """
     reason = quote(find_main_error(lines))
     remedy = find_remedy(reason) or UNKNOWN
     if any(map(is_error, lines)):
@@ -171,24 +187,24 @@ def _explain_crash(exit_code: int, lines: Sequence[str], warning: str) -> tuple[
 
 
 def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerStatus) -> Finding:
-    """Report POD-OOM for a container whose last run was killed."""
+    """Report POD-OOM for a container whose last run was OOM-killed."""
     container = status.name
-    ended = _find_last_end(status)
+    ended = _find_last_termination(status)
     limit = _find_memory_limit(pod, container)
     reason = "it exceeded its memory limit"
     remedy = (
-        f"Raise the memory limit: set {name_limit_field(pod, container, 'memory')} in the preset, then deploy again. "
+        f"Raise the memory limit: set {describe_limit_field(pod, container, 'memory')} in the preset, then deploy again. "
         "A limit that you set with kubectl lasts only until the next upgrade of the release."
     )
-    arguments = _more_memory(snapshot, pod, container)
+    arguments = _build_memory_arguments(snapshot, pod, container)
     if not limit:
         reason = "it ran out of memory"
         remedy = (
             "The container has no memory limit of its own, so check the node's memory. "
-            "Set a memory request and limit that match the program's needs, or use larger nodes."
+            "Set a memory request and limit that match the container's needs, or use larger nodes."
         )
     lifetime = age(snapshot, ended.started_at) - age(snapshot, ended.finished_at)
-    if _SIZED_BY_FILES.search(status.image) and 0 <= lifetime < _STARTING:
+    if _SIZED_BY_FILE_LIMIT.search(status.image) and 0 <= lifetime < _STARTUP_SECONDS:
         remedy = load_advice("lower-file-limit") + " If that limit is already low, give the container more memory."
         arguments = ""
     return locate(snapshot, "Pod", pod).report(
@@ -202,33 +218,38 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
 
 
 def find_unusual_warning(snapshot: ClusterSnapshot, pod: Pod) -> str:
-    """The newest warning about a pod that no rule evaluates, with its reason. Empty if there is none."""
+    """Return the pod's latest warning event that no other rule handles as ``reason: message``, or an empty string."""
     for event in list_recent_events(snapshot, pod, "Pod"):
-        if event.type == "Warning" and event.reason not in JUDGED | _HARMLESS:
+        if event.type == "Warning" and event.reason not in HANDLED_EVENT_REASONS | _HARMLESS_REASONS:
             return quote(f"{event.reason}: {event.message}")
     return ""
 
 
 def has_failed_last_run(container: ContainerStatus) -> bool:
-    """Whether a container's last run failed. This includes containers in CrashLoopBackOff with any exit code, because
-    Besu ends with 0 when its disk is full."""
-    ended = _find_last_end(container)
+    """Return whether a container's last run failed.
+
+    A container in CrashLoopBackOff counts as failed regardless of its exit code, because Besu exits with 0 when its
+    disk is full.
+    """
+    ended = _find_last_termination(container)
     return bool(ended.exit_code) or (bool(ended) and container.waiting.reason == "CrashLoopBackOff")
 
 
 def has_killed_container(pod: Pod) -> bool:
-    """Whether the last run of one of a pod's containers has ended with SIGKILL."""
-    return any(_find_last_end(container).exit_code == _KILLED for container in pod.all_statuses)
+    """Return whether the last run of any container in a pod was terminated by SIGKILL."""
+    return any(_find_last_termination(container).exit_code == _SIGKILL_EXIT_CODE for container in pod.all_statuses)
 
 
-def _find_last_end(container: ContainerStatus) -> ContainerState:
-    """The state with which a container's last run has ended. Empty if none has."""
+def _find_last_termination(container: ContainerStatus) -> ContainerState:
+    """Return the state of a container's most recent termination, or an empty state if it has never terminated."""
     return container.terminated or container.last_terminated
 
 
 def count_failures(container: ContainerStatus) -> int:
-    """The number of a container's failures since its pod was created. This is the number of restarts, plus one if it
-    is not running now."""
+    """Return how many times a container has failed since its pod was created.
+
+    This is the restart count, plus one if the container is currently down.
+    """
     is_down = container.terminated or container.waiting.reason == "CrashLoopBackOff"
     return container.restarts + 1 if is_down else container.restarts
 
@@ -237,15 +258,18 @@ def _find_memory_limit(pod: Pod, container: str) -> str:
     return find_container(pod, container).text("resources", "limits", "memory")
 
 
-def name_limit_field(pod: Pod, container: str, resource: str) -> str:
-    """The preset's field for a container's ``cpu`` or ``memory`` limit. Pods with the old defaults have no label for their role."""
+def describe_limit_field(pod: Pod, container: str, resource: str) -> str:
+    """Return the preset field that sets a container's ``cpu`` or ``memory`` limit, formatted for use in a remedy.
+
+    Pods that were deployed with the old defaults have no role label, so the result describes where to find the field.
+    """
     role = pod.labels.get(NODE_ROLE) or ("job" if "job-name" in pod.labels else "")
     field = f"{RESOURCE_FIELDS[find_purpose(pod.pod_spec, container)]}.limits.{resource}"
     return f"`pods.roles.{role}.{field}`" if role else f"`{field}` for the node's role under `pods.roles`"
 
 
-def _more_memory(snapshot: ClusterSnapshot, pod: Pod, container: str) -> str:
-    """Arguments for kubectl that double a container's memory limit. Empty if it has no limit."""
+def _build_memory_arguments(snapshot: ClusterSnapshot, pod: Pod, container: str) -> str:
+    """Return the kubectl arguments that double a container's memory limit, or an empty string if it has no limit."""
     size = number(_find_memory_limit(pod, container))
     kind, workload_name = workload_of(snapshot, pod, "Pod")
     if not size or kind not in {"StatefulSet", "Deployment"}:
@@ -254,7 +278,10 @@ def _more_memory(snapshot: ClusterSnapshot, pod: Pod, container: str) -> str:
 
 
 def _find_probe_kill(snapshot: ClusterSnapshot, pod: Pod) -> re.Match[str] | None:
-    """The kubelet's latest message that it restarts a container because of a probe. Group `probe` has its kind."""
+    """Match the kubelet's latest event about restarting a container after a failed probe.
+
+    The ``probe`` group contains the type of probe.
+    """
     return _PROBE_KILL.search_lines(event.message for event in _list_events(snapshot, pod, "Killing"))
 
 
@@ -265,15 +292,15 @@ def _list_events(snapshot: ClusterSnapshot, pod: Pod, *reasons: str) -> list[Kub
 def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str]) -> Finding:
     failures = (event.message for event in _list_events(snapshot, pod, "Unhealthy"))
     own_failures = [message for message in failures if message.lower().startswith(kill["probe"])]
-    result = f": {_probe_result(own_failures[0])}" if own_failures else ""
+    result = f": {_extract_probe_result(own_failures[0])}" if own_failures else ""
     details, remedy, errors = _explain_probe_failure(snapshot, pod, own_failures[0] if own_failures else "")
     if not remedy and _PROBE_TIMEOUT.search(result):
         remedy = _CHECK_SLOW_PROBE
     elif not remedy:
         remedy = (
-            "Read the log from the container's previous run. If the program was still starting, raise the "
+            "Read the log from the container's previous run. If the process was still starting, raise the "
             "probe's initialDelaySeconds or failureThreshold. If it had started, compare the probe's port and "
-            "path with the program's settings."
+            "path with the container's settings."
         )
     return locate(snapshot, "Pod", pod).report(
         "POD-LIVENESS",
@@ -285,7 +312,10 @@ def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str])
 
 
 def _explain_probe_failure(snapshot: ClusterSnapshot, pod: Pod, failure: str) -> tuple[str, str, tuple[str, ...]]:
-    """What the log adds to a probe's message: a sentence, the remedy for both, and the lines. Each may be empty."""
+    """Look in a pod's logs for the reason behind a failed probe.
+
+    Return a sentence to append to the cause, a remedy, and the relevant log lines. Each of them can be empty.
+    """
     log = [line for status in pod.all_statuses if not status.is_ready for line in read_log(snapshot, pod, status.name)]
     wrong_address = _explain_wrong_address(failure, log)
     if wrong_address:
@@ -293,7 +323,7 @@ def _explain_probe_failure(snapshot: ClusterSnapshot, pod: Pod, failure: str) ->
     errors = select_error_lines(log) if any(map(is_complaint, log)) else ()
     error = quote(find_main_error(errors))
     remedy = _advise_on_probe(failure, error, has_error=any(map(is_error, errors)))
-    return f" It reports: {error}" if error else "", remedy, errors
+    return f" Its log shows: {error}" if error else "", remedy, errors
 
 
 def _explain_wrong_address(failure: str, log: list[str]) -> tuple[str, str, tuple[str, ...]] | None:
@@ -304,27 +334,27 @@ def _explain_wrong_address(failure: str, log: list[str]) -> tuple[str, str, tupl
     listener = re.compile(rf"listen.*(?:127\.0\.0\.1|localhost):{port}\b", re.IGNORECASE)
     line = next(filter(listener.search, log), None)
     if line:
-        remedy = "The kubelet connects to the pod's address. Configure the program to listen on 0.0.0.0."
+        remedy = "The kubelet connects to the pod's address, so configure the container to listen on 0.0.0.0."
         return f" It only listens on the loopback address: {quote(extract_message(line))}", remedy, (line,)
-    # other probes may have stopped the program before it has opened all ports
+    # a liveness or startup probe may have killed the container before it opened all its ports
     if failure.startswith("Readiness") and (addresses := _list_other_addresses(log, port)):
-        remedy = f"Configure the program to listen on 0.0.0.0:{port}, or correct the probe's port. If a setting already has this address, check its name."
+        remedy = f"Configure the container to listen on 0.0.0.0:{port}, or correct the probe's port. If this address is already set, check the setting's name."
         return f" Its log shows that it listens on {', '.join(addresses)}, not on port {port}.", remedy, ()
     return None
 
 
 def _advise_on_probe(failure: str, error: str, *, has_error: bool) -> str:
-    # a program that has not started properly does not serve the path yet
+    # a server that failed to start properly does not serve the path yet
     meaning = None if has_error and _WRONG_PATH.search(failure) else find_meaning("probe", failure)
     known_remedy = meaning[0].remedy if meaning else find_remedy(error)
     if known_remedy:
         return known_remedy
     if has_error and not _PROBE_TIMEOUT.search(failure):
-        return UNKNOWN  # advice on the probe's settings does not fit a program that reports a problem itself
-    if not _UNHEALTHY_ANSWER.search(failure):
+        return UNKNOWN  # advice about the probe's settings is misleading if the container logs an error of its own
+    if not _UNHEALTHY_RESPONSE.search(failure):
         return ""
     remedy = (
-        "The probe reaches the program, which reports that it is not healthy. "
+        "The container responds to the probe, but reports that it is unhealthy. "
         "Read its log, or run the probe's request yourself, to see what it is waiting for."
     )
     if not failure.startswith("Readiness"):
@@ -333,19 +363,23 @@ def _advise_on_probe(failure: str, error: str, *, has_error: bool) -> str:
 
 
 def _list_other_addresses(log: list[str], port: str) -> list[str]:
-    """The addresses on which a program says that it listens. Empty if one has this port, or if the log has an error."""
+    """Return the addresses that a container is listening on, according to its log.
+
+    Return an empty list if one of them uses `port`, or if the log contains an error.
+    """
     addresses = list(dict.fromkeys(match[1] for match in map(_LISTENING.search, log) if match))
     has_port = any(address.endswith(f":{port}") for address in addresses)
     return [] if has_port or any(map(is_error, log)) else addresses
 
 
-#: seconds of readiness after which a restart is over; restarts from which it is still worth a warning
-_RECOVERED = 45.0
+#: how long a restarted pod must be ready to count as recovered, and how many restarts still justify a warning after
+#: that
+_RECOVERY_SECONDS = 45.0
 _REPEATED_KILLS = 3
 
 
 def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report POD-PROBE and POD-LIVENESS for pods that run but do not answer."""
+    """Report POD-PROBE and POD-LIVENESS for running pods whose probes are failing."""
     for pod in snapshot.of("Pod"):
         if pod.phase != "Running" or pod.is_being_deleted:
             continue
@@ -353,7 +387,7 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
         ready = pod.condition("Ready")
         if restarts and (kill := _find_probe_kill(snapshot, pod)):
             finding = _report_probe_kill(snapshot, pod, kill)
-            if not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERED):
+            if not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERY_SECONDS):
                 yield finding
             elif restarts >= _REPEATED_KILLS:
                 warning = finding.model_copy(update={"severity": "warning"})
@@ -363,16 +397,18 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
 
 
 def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: float) -> Iterator[Finding]:
-    ready_paths = tuple(f"{{{one.name}}}" for one in pod.all_statuses if one.is_ready)  # as in spec.containers{proxy}
+    ready_paths = tuple(
+        f"{{{one.name}}}" for one in pod.all_statuses if one.is_ready
+    )  # matches field paths such as spec.containers{proxy}
     events = _list_events(snapshot, pod, "Unhealthy")
     events = [event for event in events if not event.subject.text("fieldPath").endswith(ready_paths)]
     failures = [event.message for event in events if event.message.startswith(("Readiness probe", "Startup probe"))]
     if not failures:
         return
-    result = _probe_result(failures[0])
+    result = _extract_probe_result(failures[0])
     details, remedy, errors = _explain_probe_failure(snapshot, pod, failures[0])
     general_remedy = (
-        "Check the program's log, and compare the probe's port, path or command with the program's settings."
+        "Check the container's log, and compare the probe's port, path or command with the container's settings."
     )
     if errors or is_error(result):
         general_remedy = UNKNOWN
@@ -387,13 +423,13 @@ def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: floa
     )
 
 
-def _probe_result(message: str) -> str:
-    """The result of a probe, without the kubelet's introduction."""
+def _extract_probe_result(message: str) -> str:
+    """Return the result from a probe failure message, without the kubelet's prefix."""
     return extract_core_message(re.sub(r"^\w+ probe (?:failed|errored)[^:]*: ", "", message))
 
 
 def report_sandbox_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report POD-SANDBOX from FailedCreatePodSandBox events about pods without a sandbox."""
+    """Report POD-SANDBOX for pods that have no sandbox and a FailedCreatePodSandBox event."""
     for pod in snapshot.of("Pod"):
         if pod.phase != "Pending" or pod.is_being_deleted or pod.condition("PodReadyToStartContainers").is_true:
             continue
@@ -406,12 +442,12 @@ def report_sandbox_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report POD-EVICT and POD-TERMINATING."""
+    """Report pods that were evicted (POD-EVICT) or are stuck terminating (POD-TERMINATING)."""
     for pod in snapshot.of("Pod"):
         if pod.phase == "Failed" and pod.status.text("reason") == "Evicted" and not is_replaced(snapshot, pod):
             message = pod.status.text("message")
             yield report_message("evict", snapshot, pod, message, f"Pod {pod.name} was evicted", blames=blame_node(pod))
-        # deletionTimestamp is the end of the grace period [kubernetes: meta/v1, ObjectMeta]
+        # deletionTimestamp marks the end of the grace period [kubernetes: meta/v1, ObjectMeta]
         overdue = age(snapshot, pod.meta.time("deletionTimestamp"))
         if overdue >= GONE:
             yield _report_terminating_pod(snapshot, pod, overdue)
@@ -439,13 +475,15 @@ def _report_terminating_pod(snapshot: ClusterSnapshot, pod: Pod, overdue: float)
     )
 
 
-#: bytes below which container runtimes cannot start a container
+#: container runtimes cannot start a container with fewer bytes of memory than this
 _MINIMUM_MEMORY = 4 * 2**20
 
 
 def report_tiny_memory_limits(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report POD-CFG for failing containers with a memory limit that suggests a wrong unit. The runtime's errors rarely
-    mention memory."""
+    """Report POD-CFG for failing containers whose memory limit is so small that its unit is probably wrong.
+
+    The container runtime's errors rarely mention memory in this case.
+    """
     for pod in snapshot.of("Pod"):
         for entry in pod.all_statuses:
             if entry.is_ready or pod.has_ended:

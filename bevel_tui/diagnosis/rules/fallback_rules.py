@@ -1,8 +1,8 @@
-"""Rules EVENT, CONDITION and POD-STATE: problems without a specific rule, in the cluster's own words.
+"""Fallback rules that quote the cluster's own messages: EVENT, CONDITION and POD-STATE.
 
-The other rules know specific causes, but a cluster can report unknown ones. Each object whose last event is a
-warning, or whose status shows an error, therefore has a finding here. `link_causes` drops those that another
-finding explains.
+The other rules detect specific causes, but a cluster can also report problems that no rule recognizes. These rules
+therefore create a finding for every object whose latest event is a warning or whose status shows an error.
+`link_causes` drops the findings that another finding explains.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from bevel_tui.diagnosis.object_fields import (
 )
 from bevel_tui.diagnosis.relations.rollouts import is_replaced
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, SECRET_STORES
-from bevel_tui.diagnosis.rules.dependencies import ISSUERS, RELATED, ROUTES, WORKLOADS
+from bevel_tui.diagnosis.rules.dependencies import CERT_MANAGER_KINDS, ISSUERS, ROUTES, WORKLOADS
 from bevel_tui.diagnosis.rules.storage import has_requested_size
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import (
@@ -37,15 +37,15 @@ from bevel_tui.records.objects import (
 )
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: codes of this module; `diagnose` drops their findings if others explain them
+#: the codes that this module reports. `diagnose` drops these findings if other findings explain them
 CODES = frozenset({"EVENT", "CONDITION", "POD-STATE"})
-#: seconds for which an object may have a problem, and after which the problem is an error
-_PATIENCE = 60.0
-_LASTING = 180.0
-#: minimum number of a warning's occurrences if the object's state is unknown
-_OFTEN = 3
-#: reasons of warnings that only describe waits and retries, or that other rules evaluate
-JUDGED = frozenset(
+#: how long a problem must last before it is reported, and before it counts as an error
+_GRACE_SECONDS = 60.0
+_ERROR_AFTER_SECONDS = 180.0
+#: how many times a warning must occur before it is reported, if the object's state is unknown
+_MIN_OCCURRENCES = 3
+#: warning event reasons that other rules handle, or that only describe waiting and retrying
+HANDLED_EVENT_REASONS = frozenset(
     {
         "BackOff",
         "BackoffLimitExceeded",
@@ -65,52 +65,58 @@ JUDGED = frozenset(
         "Unhealthy",
     }
 )
-#: reasons of a condition Ready=False that only repeat the states of the containers [kubelet:
-#: GeneratePodReadyCondition]
-_CONTAINERS = frozenset({"", "ContainersNotReady", "PodCompleted", "PodFailed", "UnknownContainerStatuses"})
-#: reasons of waiting containers that are normal during a start
-_COMING = frozenset({"ContainerCreating", "PodInitializing", "CrashLoopBackOff", ""})
-#: conditions that are true for a healthy node; all others are problems if they are true [kubernetes: nodes, status;
-#: node-problem-detector; the node monitoring agent of EKS; etcd's of K3s and RKE2]
-_GOOD = LazyRegex(r"(?:Ready|Voter|Healthy|Available|Initialized)$")
-#: conditions with their own rules
-_KNOWN = frozenset({"Ready", "MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"})
-#: conditions that show a problem if they are true, by kind
-_BAD = {
+#: reasons for Ready=False that only repeat the container states [kubelet: GeneratePodReadyCondition]
+_CONTAINER_REASONS = frozenset({"", "ContainersNotReady", "PodCompleted", "PodFailed", "UnknownContainerStatuses"})
+#: container waiting reasons that are normal during startup
+_STARTUP_REASONS = frozenset({"ContainerCreating", "PodInitializing", "CrashLoopBackOff", ""})
+#: conditions that are true on a healthy node. Any other condition indicates a problem when it is true [kubernetes:
+#: nodes, status; node-problem-detector; the node monitoring agent of EKS; etcd's of K3s and RKE2]
+_HEALTHY_CONDITION = LazyRegex(r"(?:Ready|Voter|Healthy|Available|Initialized)$")
+#: node conditions that have their own rules
+_HANDLED_CONDITIONS = frozenset({"Ready", "MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailable"})
+#: for each kind, the conditions that indicate a problem when they are true
+_ERROR_CONDITIONS = {
     "PersistentVolumeClaim": LazyRegex(
         r"(?:Resize|Expansion|Modify\w*)(?:Error|Failed|Infeasible)$|^FileSystemResizePending$"
     ),
     "Service": LazyRegex(r"Error$|NotSupported$"),
 }
-#: a Certificate's condition keeps the reason for the issuance, also if the issuance fails [cert-manager: certificates/policies]
+#: a Certificate's condition still shows why issuance started, even if issuance then fails [cert-manager:
+#: certificates/policies]
 _ISSUING = LazyRegex(
     r"Issuing certificate as |Existing (?:issued Secret|private key) is not up to date|Fields on existing CertificateRequest"
 )
 _CORE_KINDS = ("Pod", "PersistentVolumeClaim", "Service", "Node", "Namespace", "ServiceAccount", "Secret", "ConfigMap")
-#: kinds of which a snapshot has all objects, so that an event about a missing one is about a deleted one
+#: kinds that a snapshot lists completely, so an event about an object that is not listed refers to a deleted object
 _WATCHED = (*_CORE_KINDS, *WORKLOADS, *ROUTES, "Listener", "HelmRelease")
 
 
 def report_unnamed_problems(snapshot: ClusterSnapshot) -> list[Finding]:
-    """Report the warnings and error states of the networks' objects and of the nodes."""
+    """Report warning events and error states for the networks' objects and the Kubernetes nodes."""
     findings = (*_report_warning_events(snapshot), *_report_error_conditions(snapshot), *_report_pod_states(snapshot))
     return [f for f in {f.id: f for f in findings}.values() if snapshot.covers(f.namespace) or f.kind == "Node"]
 
 
 def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[Finding]:
-    """Report EVENT for objects whose last event is a warning, and which do not work or whose state is unknown."""
+    """Report EVENT for objects that are unhealthy or in an unknown state, and whose latest event is a warning."""
     for kind, obj in _list_warned_objects(snapshot):
-        warning = _recent_warning(snapshot, obj, kind)
+        warning = _find_recent_warning(snapshot, obj, kind)
         broken_for = _measure_outage(snapshot, kind, obj)
-        if warning is None or not (warning.count >= _OFTEN if broken_for is None else broken_for >= _PATIENCE):
+        if warning is None or not (
+            warning.count >= _MIN_OCCURRENCES if broken_for is None else broken_for >= _GRACE_SECONDS
+        ):
             continue
         item = locate(snapshot, kind, obj)
-        finding = _report_words("EVENT", item, f"{kind} {obj.name}", warning.reason, warning.message)
-        yield finding.model_copy(update={"severity": "error" if (broken_for or 0.0) >= _LASTING else "warning"})
+        finding = _report_cluster_message("EVENT", item, f"{kind} {obj.name}", warning.reason, warning.message)
+        yield finding.model_copy(
+            update={"severity": "error" if (broken_for or 0.0) >= _ERROR_AFTER_SECONDS else "warning"}
+        )
 
 
-def _report_words(code: str, item: ClusterItem, subject: str, reason: str, message: str, remedy: str = "") -> Finding:
-    """The finding for the words of the cluster, which follow the `subject` in its cause."""
+def _report_cluster_message(
+    code: str, item: ClusterItem, subject: str, reason: str, message: str, remedy: str = ""
+) -> Finding:
+    """Create a finding whose cause consists of `subject` followed by the cluster's own message."""
     message = message or reason
     cause = f"{subject}: {extract_core_message(message)}."
     remedy = remedy or find_remedy(message) or UNKNOWN_EVENT
@@ -118,10 +124,10 @@ def _report_words(code: str, item: ClusterItem, subject: str, reason: str, messa
 
 
 def _list_warned_objects(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject]]:
-    """Yield each object with a warning that no other rule evaluates, after its kind. Deleted objects are left out."""
+    """Yield ``(kind, object)`` for each object with a warning that no other rule handles, skipping deleted objects."""
     subjects: dict[tuple[str, str, str], ObjectReference] = {}
     for event in snapshot.of("Event"):
-        if event.type == "Warning" and event.reason not in JUDGED:
+        if event.type == "Warning" and event.reason not in HANDLED_EVENT_REASONS:
             subject = event.subject
             subjects.setdefault((subject.kind, subject.namespace, subject.name), subject)
     for key, subject in subjects.items():
@@ -132,14 +138,22 @@ def _list_warned_objects(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeO
             yield subject.kind, KubeObject({"metadata": subject.json})
 
 
-def _recent_warning(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> KubeEvent | None:
-    """The newest event about an object if it is a recent warning. A later normal event shows progress."""
-    newest = next((event for event in list_recent_events(snapshot, obj, kind) if event.reason not in JUDGED), None)
+def _find_recent_warning(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> KubeEvent | None:
+    """Return an object's latest event if it is a recent warning, or None.
+
+    A Normal event after a warning indicates progress, so the warning is ignored.
+    """
+    newest = next(
+        (event for event in list_recent_events(snapshot, obj, kind) if event.reason not in HANDLED_EVENT_REASONS), None
+    )
     return newest if newest and newest.type == "Warning" else None
 
 
 def _measure_outage(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> float | None:
-    """Seconds for which an object has not worked. 0 if it works or has finished, and None if its state is unknown."""
+    """Return how many seconds an object has been unhealthy.
+
+    Return 0 if the object is healthy or has finished, and None if its state is unknown.
+    """
     is_working = obj.is_being_deleted or _is_working(kind, obj)
     if is_working is None:
         return None
@@ -160,12 +174,15 @@ def _is_working(kind: str, obj: KubeObject) -> bool | None:
 
 
 def _report_error_conditions(snapshot: ClusterSnapshot) -> Iterator[Finding]:
-    """Report CONDITION for error states without a rule: problems of nodes, claims that are not resized, routes with
-    errors, and objects of cert-manager and of the operators for Secrets."""
+    """Report CONDITION for error states that have no specific rule.
+
+    These include node problems, failed volume resizes, routes with errors, and failures in cert-manager and Secret
+    operators.
+    """
     for kinds, list_errors in (
         (("Node",), _list_node_errors),
-        (_BAD, _list_lasting_errors),
-        ((*RELATED, *ISSUERS), _list_certificate_errors),
+        (_ERROR_CONDITIONS, _list_persistent_errors),
+        ((*CERT_MANAGER_KINDS, *ISSUERS), _list_certificate_errors),
         ((*SECRET_DEFINITIONS, *SECRET_STORES), _list_secret_errors),
         (("Mapping", "TCPMapping", "Host", "Listener"), _list_route_errors),
     ):
@@ -177,14 +194,18 @@ def _report_error_conditions(snapshot: ClusterSnapshot) -> Iterator[Finding]:
 
 def _list_node_errors(snapshot: ClusterSnapshot, kind: str, node: KubeObject) -> Iterator[ObjectCondition]:
     for condition in node.conditions:
-        is_error = condition.is_false if _GOOD.search(condition.type) else condition.is_true
-        if is_error and condition.type not in _KNOWN:
+        is_error = condition.is_false if _HEALTHY_CONDITION.search(condition.type) else condition.is_true
+        if is_error and condition.type not in _HANDLED_CONDITIONS:
             yield condition
 
 
-def _list_lasting_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
+def _list_persistent_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
     for condition in obj.conditions:
-        if _BAD[kind].search(condition.type) and condition.is_true and age(snapshot, condition.changed_at) >= _PATIENCE:
+        if (
+            _ERROR_CONDITIONS[kind].search(condition.type)
+            and condition.is_true
+            and age(snapshot, condition.changed_at) >= _GRACE_SECONDS
+        ):
             yield condition
 
 
@@ -194,7 +215,9 @@ def _list_certificate_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObje
     if obj.is_ready or state in {"valid", "ready"}:
         return
     message = obj.condition("Denied").message or obj.status.text("reason") or obj.condition("Ready").message
-    if _ISSUING.match(message) and (failure := issuing if issuing.is_false else _recent_warning(snapshot, obj, kind)):
+    if _ISSUING.match(message) and (
+        failure := issuing if issuing.is_false else _find_recent_warning(snapshot, obj, kind)
+    ):
         message = failure.message or message
     if message:
         yield ObjectCondition({"type": "state", "status": state, "message": message})
@@ -203,8 +226,8 @@ def _list_certificate_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObje
 def _list_secret_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> Iterator[ObjectCondition]:
     failure = next((condition for condition in obj.conditions if condition.is_false), None)
     if failure:
-        # External Secrets only writes the provider's error to an event
-        yield ObjectCondition({**failure, "message": (_recent_warning(snapshot, obj, kind) or failure).message})
+        # External Secrets reports the provider's error only in an event
+        yield ObjectCondition({**failure, "message": (_find_recent_warning(snapshot, obj, kind) or failure).message})
 
 
 def _list_route_errors(snapshot: ClusterSnapshot, kind: str, route: KubeObject) -> Iterator[ObjectCondition]:
@@ -221,24 +244,31 @@ def _report_condition(item: ClusterItem, condition: ObjectCondition) -> Finding:
         remedy = "Restart the pod that uses the claim. The node expands the file system when it mounts the volume."
     subject = f"{item.kind} {item.name} reports {condition.type}={condition.status}"
     message = condition.message or condition.reason or "no reason was given"
-    return _report_words("CONDITION", item, subject, condition.reason or condition.type, message, remedy)
+    return _report_cluster_message("CONDITION", item, subject, condition.reason or condition.type, message, remedy)
 
 
 def _report_pod_states(snapshot: ClusterSnapshot) -> Iterator[Finding]:
-    """Report POD-STATE for containers that wait for an unknown reason, and for pods that their node has rejected or
-    that lack a readiness gate."""
+    """Report POD-STATE for pods that are stuck in an unusual state.
+
+    This covers containers that are waiting for an unrecognized reason, pods that their node rejected, and pods with an
+    unmet readiness gate.
+    """
     for pod in snapshot.of("Pod"):
         if pod.has_ended:
             yield from _report_rejected_pod(snapshot, pod)
             continue
         ready = pod.condition("Ready")
-        is_gated = ready.is_false and ready.reason not in _CONTAINERS
-        if is_gated and ready.message and age(snapshot, ready.changed_at) >= _LASTING:
+        is_gated = ready.is_false and ready.reason not in _CONTAINER_REASONS
+        if is_gated and ready.message and age(snapshot, ready.changed_at) >= _ERROR_AFTER_SECONDS:
             yield _report_gated_pod(snapshot, pod, ready)
-        elif waiting := [container for container in pod.all_statuses if container.waiting.reason not in _COMING]:
+        elif waiting := [
+            container for container in pod.all_statuses if container.waiting.reason not in _STARTUP_REASONS
+        ]:
             state = waiting[0].waiting
             subject = f"Container {waiting[0].name} is waiting ({state.reason})"
-            yield _report_words("POD-STATE", locate(snapshot, "Pod", pod), subject, state.reason, state.message)
+            yield _report_cluster_message(
+                "POD-STATE", locate(snapshot, "Pod", pod), subject, state.reason, state.message
+            )
 
 
 def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectCondition) -> Finding:

@@ -1,4 +1,4 @@
-"""Rule FLUX-NOTREADY: HelmReleases that are not ready, the sources of their charts, and their Kustomizations."""
+"""The FLUX-NOTREADY rule, for HelmReleases, chart sources and Kustomizations that are not ready."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ from bevel_tui.records.steps import ObjectRef
 _SOURCE_API = "source.toolkit.fluxcd.io/v1"
 _KUSTOMIZE = "kustomize.toolkit.fluxcd.io"
 KUSTOMIZE_API = f"{_KUSTOMIZE}/v1"
-#: reasons of a Kustomization that only waits for other objects
+#: reasons that mean a Kustomization is only waiting for other objects
 _WAITING = frozenset({"DependencyNotReady", "HealthCheckFailed"})
-#: reasons of a HelmRelease that lacks its chart [helm-controller: internal/controller]
+#: reasons that mean a HelmRelease's chart is unavailable [helm-controller: internal/controller]
 _NO_CHART = frozenset({"ArtifactFailed", "HelmChartNotReady", "SourceNotReady"})
 _PROGRESS = frozenset({"Progressing", "ProgressingWithRetry", ""})
 _EXHAUSTED = "retries exhausted"
@@ -27,14 +27,17 @@ _DEPENDENCY = LazyRegex(r"dependency '(?P<release>[^']+)' is not ready")
 
 
 def identify_helm_release(release: KubeObject) -> tuple[str | None, str]:
-    """The namespace and name under which Flux installs a HelmRelease [helm-controller: api/v2, GetReleaseName]."""
+    """Return the namespace and name under which Flux installs a HelmRelease [helm-controller: api/v2, GetReleaseName]."""
     target = release.spec.text("targetNamespace")
     default_name = f"{target}-{release.name}" if target else release.name
     return target or release.namespace, release.spec.text("releaseName") or default_name
 
 
 def list_suspect_sources(release: KubeObject) -> list[ObjectRef]:
-    """The repository of a HelmRelease or Kustomization, then its HelmChart. Empty unless the object is waiting for them."""
+    """Return references to the sources that a HelmRelease or Kustomization is waiting for.
+
+    The repository comes first, then the HelmChart. The list is empty if the object is not waiting for a source.
+    """
     if release.condition("Ready").reason not in _NO_CHART:
         return []
     spec = release.spec
@@ -49,7 +52,7 @@ def list_suspect_sources(release: KubeObject) -> list[ObjectRef]:
 
 
 def list_kustomizations(snapshot: ClusterSnapshot) -> list[ObjectRef]:
-    """The Kustomizations that apply the HelmReleases of networks."""
+    """Return references to the Kustomizations that apply the networks' HelmReleases."""
     refs = []
     for release in snapshot.of("HelmRelease"):
         owner_name, owner_namespace = (release.labels.get(f"{_KUSTOMIZE}/{key}") for key in ("name", "namespace"))
@@ -59,7 +62,10 @@ def list_kustomizations(snapshot: ClusterSnapshot) -> list[ObjectRef]:
 
 
 def report_flux_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report FLUX-NOTREADY for Ready=False, unless the reason is progress. A failed source is the cause."""
+    """Report FLUX-NOTREADY for objects with Ready=False, unless they are still progressing.
+
+    If an object's source has failed, the source is reported as the cause.
+    """
     for kind in ("Kustomization", "HelmRelease"):
         for obj in filter(has_failed, snapshot.of(kind)):
             ready = obj.condition("Ready")
@@ -81,7 +87,10 @@ def _list_failed_sources(snapshot: ClusterSnapshot, obj: KubeObject) -> list[tup
 
 
 def is_of_network(snapshot: ClusterSnapshot, kustomization: KubeObject) -> bool:
-    """Whether a Kustomization applies objects of a network. One that has applied none yet shows this in its error or its name."""
+    """Return whether a Kustomization applies objects that belong to a network.
+
+    If the Kustomization has not applied anything yet, look for a network's namespace in its name or error message.
+    """
     identity = (kustomization.namespace, kustomization.name)
     if any((ref.namespace, ref.name) == identity for ref in list_kustomizations(snapshot)):
         return True
@@ -90,25 +99,30 @@ def is_of_network(snapshot: ClusterSnapshot, kustomization: KubeObject) -> bool:
     if kustomization.spec.flag("targetNamespace"):
         return False
     message = kustomization.condition("Ready").message
-    for place in snapshot.namespaces:
-        if f"-{place}-" in f"-{kustomization.name}-" or re.search(rf"\b[A-Z]\w+/{re.escape(place)}[/ ]", message):
+    for namespace_name in snapshot.namespaces:
+        if f"-{namespace_name}-" in f"-{kustomization.name}-" or re.search(
+            rf"\b[A-Z]\w+/{re.escape(namespace_name)}[/ ]", message
+        ):
             return True
     return False
 
 
 def find_target_namespace(kustomization: KubeObject) -> str | None:
-    """The namespace in which a Kustomization probably creates objects."""
+    """Return the namespace in which a Kustomization most likely creates its objects."""
     return kustomization.spec.text("targetNamespace") or kustomization.namespace
 
 
 def has_failed(obj: KubeObject) -> bool:
-    """Whether an object of Flux is not ready, for another reason than its progress."""
+    """Return whether a Flux object is not ready for any reason other than still being in progress."""
     ready = obj.condition("Ready")
     return ready.is_false and ready.reason not in _PROGRESS
 
 
 def lacks_reason(finding: Finding) -> bool:
-    """Whether Flux only says which step of a HelmRelease has failed. The log of its controller has the error."""
+    """Return whether a HelmRelease finding only shows which step failed, without the underlying error.
+
+    In that case, the error is in the controller's log.
+    """
     is_release = (finding.code, finding.kind) == ("FLUX-NOTREADY", "HelmRelease")
     return is_release and lacks_remedy(finding) and ": " not in finding.facts.quotation
 
@@ -116,7 +130,7 @@ def lacks_reason(finding: Finding) -> bool:
 def _report_failure(snapshot: ClusterSnapshot, kind: str, obj: KubeObject, blames: Sequence[str]) -> Finding:
     ready = obj.condition("Ready")
     message = ready.message or ready.reason
-    # Ready may only say that Flux has given up
+    # the Ready condition may only show that Flux has stopped retrying
     released = obj.condition("Released")
     if _EXHAUSTED in message and released.is_false:
         message = f"{message}: {released.message}"

@@ -1,4 +1,4 @@
-"""Rules HELM-*: the state of Helm's releases, and missing objects of a network's plan."""
+"""Rules for the state of Helm releases, and for planned objects that are missing (HELM-*)."""
 
 from __future__ import annotations
 
@@ -32,19 +32,21 @@ from bevel_tui.diagnosis.relations.network_presence import (
     shows_releases,
 )
 from bevel_tui.diagnosis.rules.dependencies import list_missing, locate_release
-from bevel_tui.diagnosis.rules.not_yet_created import is_gone, lost_organizations, with_keys
+from bevel_tui.diagnosis.rules.not_yet_created import find_lost_organizations, find_organizations_with_keys, is_gone
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 
-#: seconds after which a pending operation counts as interrupted (ten minutes, as in the engine's repair table)
-_DEAD = 600.0
+#: how long an operation can be pending before it counts as interrupted (ten minutes, as in the engine's repair table)
+_INTERRUPTED_AFTER_SECONDS = 600.0
 _CONFLICT = LazyRegex(r"Apply failed with \d+ conflict")
 #: Helm: pkg/kube/statuswait.go, pkg/kube/wait.go "job X failed: DeadlineExceeded"
-_WAITED = LazyRegex(r"resource (?P<kind>\w+)/(?P<space>[\w-]*)/(?P<name>[\w.-]+) not ready|job (?P<job>[\w.-]+) failed")
-#: temporary failures; if there is no other problem now, a new deployment succeeds
-_PASSING = LazyRegex(
+_AWAITED_OBJECT = LazyRegex(
+    r"resource (?P<kind>\w+)/(?P<space>[\w-]*)/(?P<name>[\w.-]+) not ready|job (?P<job>[\w.-]+) failed"
+)
+#: transient failures. Unless there is another problem, deploying again succeeds
+_TRANSIENT_FAILURE = LazyRegex(
     r"(?i)timed out|deadline exceeded|not ready|connection (?:refused|reset)|i/o timeout|unexpected EOF|etcdserver|too many requests"
 )
 _RESTORE = "bevel-tui restore FILE --key KEY-FILE --context CONTEXT"
@@ -53,11 +55,11 @@ _PENDING = {"pending-install", "pending-upgrade", "pending-rollback", "uninstall
 
 
 def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report HELM-PENDING and HELM-FAILED."""
+    """Report releases that are stuck in a pending state (HELM-PENDING) or have failed (HELM-FAILED)."""
     for release in snapshot.releases:
         item = ClusterItem(snapshot.cluster, "Release", release.namespace, release.name)
         helm = f"helm --kube-context CONTEXT -n {release.namespace}"
-        if release.status in _PENDING and (since := age(snapshot, release.modified)) >= _DEAD:
+        if release.status in _PENDING and (since := age(snapshot, release.modified)) >= _INTERRUPTED_AFTER_SECONDS:
             yield item.report(
                 "HELM-PENDING",
                 f"Release {release.name} has been {release.status} for {since / 60:.0f} minutes.",
@@ -66,17 +68,19 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
                 evidence=(f"revision {release.revision}",),
             )
         elif release.status == "failed":
-            yield _failed_release_finding(item, release, f"{helm} status {release.name}")
+            yield _report_failed_release(item, release, f"{helm} status {release.name}")
 
 
-def _failed_release_finding(item: ClusterItem, release: ReleaseState, inspect_command: str) -> Finding:
-    """Report HELM-FAILED, with the cause from Helm's description. A new deployment repairs the release. Without other
-    problems, the cause was temporary."""
+def _report_failed_release(item: ClusterItem, release: ReleaseState, inspect_command: str) -> Finding:
+    """Report HELM-FAILED, using Helm's description of the release as the cause.
+
+    Deploying again repairs the release. If there are no other findings, the failure was transient.
+    """
     release_object = KubeObject({"metadata": {"name": release.name, "namespace": release.namespace}})
     remedy = NO_REMEDY + " After you have corrected the cause, deploy again to repair the release."
     description = release.description.removeprefix(f'Release "{release.name}" failed: ')
     explanation = explain("release", description, release_object, remedy=remedy)
-    awaited = _WAITED.finditer(release.description)
+    awaited = _AWAITED_OBJECT.finditer(release.description)
     return item.report(
         explanation.code,
         f"Release {release.name} has failed" + (f": {explanation.cause}." if explanation.cause else "."),
@@ -88,35 +92,44 @@ def _failed_release_finding(item: ClusterItem, release: ReleaseState, inspect_co
 
 
 def _choose_repair(release: ReleaseState, command: str) -> str:
-    """The command for a failed release. A new deployment follows a command that changes something, or a temporary failure."""
+    """Return the command to suggest for a failed release.
+
+    Suggest deploying again after a `command` that modifies the cluster, or on its own if the failure was transient.
+    """
     if _CONFLICT.search(release.description):
         command = f"({advise_rollback(release.name, release.namespace, release.revision)[1]})"
     if release.network and find_effect(command) == "changes":
         return f"{command} && {bevel_tui_command(release.network)}"
-    if release.network and not command and _PASSING.search(release.description):
+    if release.network and not command and _TRANSIENT_FAILURE.search(release.description):
         return bevel_tui_command(release.network)
     return command
 
 
 def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report HELM-MISSING if releases of a plan are missing and no deployment is running: an error for each organization
-    that has lost its keys, too, and one finding per cluster for the others. That is a warning if they have never run."""
+    """Report HELM-MISSING if planned releases are missing and no deployment is running.
+
+    Each organization that has also lost its keys gets its own error. The remaining releases share one finding per
+    cluster, which is only a warning if they have never run.
+    """
     for network in snapshot.networks:
         refusals = list_refusals(snapshot, network)
-        yield from (_refusal_finding(snapshot, network, refusal) for refusal in refusals)
+        yield from (_report_refusal(snapshot, network, refusal) for refusal in refusals)
         if is_stopped(snapshot, network) or at_work(snapshot, network.name):
             continue
         if has_releases(snapshot, network) or has_inventory(snapshot, network.name):
             refused = {refusal.facts.get("organization", "") for refusal in refusals}
             for cluster in filter(shows_releases, snapshot.clusters):
-                yield from _report_missing_in(snapshot, network, cluster, refused)
+                yield from _report_missing_in_cluster(snapshot, network, cluster, refused)
 
 
-def _report_missing_in(
+def _report_missing_in_cluster(
     snapshot: Snapshot, network: NetworkFacts, cluster: ClusterSnapshot, refused: set[str]
 ) -> Iterator[Finding]:
-    """`refused` are the organizations that have a finding about their refusal already."""
-    lost = lost_organizations(snapshot, network) | refused
+    """Report the network's missing releases in one cluster.
+
+    `refused` lists the organizations that already have a finding about a refused deployment.
+    """
+    lost = find_lost_organizations(snapshot, network) | refused
     lost_steps: dict[str, list[SnapshotStep]] = {}
     missing = []
     for step in list_planned_releases(network, cluster):
@@ -128,35 +141,38 @@ def _report_missing_in(
             missing.append(step)
     for organization, steps in lost_steps.items():
         if organization not in refused:
-            yield _lost_organization_finding(steps)
+            yield _report_lost_organization(steps)
     if missing:
-        yield _missing_finding(snapshot, network, cluster, missing, list(lost_steps))
+        yield _report_missing_steps(snapshot, network, cluster, missing, list(lost_steps))
 
 
-def _missing_finding(
+def _report_missing_steps(
     snapshot: Snapshot,
     network: NetworkFacts,
     cluster: ClusterSnapshot,
     missing: Sequence[SnapshotStep],
     lost: Sequence[str],
 ) -> Finding:
-    """`lost` are the organizations in this cluster that need their backup."""
+    """Create the HELM-MISSING finding for the releases that are missing from a cluster.
+
+    `lost` lists the organizations in this cluster that must be restored from a backup.
+    """
     organizations = list(dict.fromkeys(step.organization for step in missing if step.organization))
     vanished = [name for name in organizations if is_gone(snapshot, network, name)]
-    had_keys = with_keys(snapshot, network.name).intersection(organizations)
+    had_keys = find_organizations_with_keys(snapshot, network.name).intersection(organizations)
     has_stopped = any(_has_no_release(snapshot, network, name) for name in had_keys)
     was_removed = any(has_claims(cluster, step) for step in missing)
     remedy = "Deploy again to resume the deployment."
     command = bevel_tui_command(network.name)
     if was_removed:
-        remedy = "Deploy again. The nodes continue with their volumes."
-    if lost:  # the record that the command reads may be lost, too
+        remedy = "Deploy again. The nodes will reuse their existing volumes."
+    if lost:  # the record that the deploy command reads may have been lost too
         remedy = f"Restore the backup of {' and '.join(lost)}, then deploy."
         command = _RESTORE
     elif vanished:
         remedy += f" If {' or '.join(vanished)} was in use, restore the backup first."
         command = bevel_tui_command(network.name, "plan --diff ")
-    elif has_stopped:  # a deployment may be refused, and the plan says why
+    elif has_stopped:  # the deployment may be refused, and the plan explains why
         command = bevel_tui_command(network.name, "plan --diff ")
     return locate_release(missing[0]).report(
         "HELM-MISSING",
@@ -170,20 +186,23 @@ def _missing_finding(
 
 
 def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
-    """Whether a StatefulSet of a release has left volumes, which shows that its node has run."""
+    """Return whether one of a release's StatefulSets has left claims behind, which shows that its node has run before."""
     endings = tuple(f"-{key.rpartition('/')[2]}-0" for key in step.renders if key.startswith("StatefulSet/"))
     claims = cluster.of("PersistentVolumeClaim")
     return any(claim.namespace == step.namespace and claim.name.endswith(endings) for claim in claims)
 
 
 def list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
-    """The reasons why a deployment of the network would be refused. Snapshots of the dashboard have none."""
+    """Return the check results that explain why deploying the network would be refused.
+
+    Snapshots taken by the dashboard do not include these results.
+    """
     results = (result for result in snapshot.checks if result.id == "ledger-organizations")
     return [result for result in results if result.facts.get("network") == network.name]
 
 
-def _refusal_finding(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> Finding:
-    """Report HELM-MISSING at the first release that the refusal keeps from being installed, or else LEDGER-BLOCKED."""
+def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> Finding:
+    """Report a refused deployment as HELM-MISSING on the first release that it blocks, or else as LEDGER-BLOCKED."""
     cluster = snapshot.cluster(refusal.cluster)
     organization = refusal.facts.get("organization")
     code = "LEDGER-BLOCKED"
@@ -203,12 +222,12 @@ def _refusal_finding(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRe
         command=_RESTORE if refusal.code == "ledger-lost-organization" else None,
         evidence=refusal.evidence,
         severity="error",
-        facts=Facts(problem=cause, details=refusal.evidence[:2]),  # they say which keys or volumes are meant
+        facts=Facts(problem=cause, details=refusal.evidence[:2]),  # these lines identify the affected keys or volumes
     )
 
 
 def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str) -> bool:
-    """Whether none of an organization's releases is installed. False if this cannot be read."""
+    """Return whether all of an organization's releases are missing, or False if the releases cannot be read."""
     steps = [s for s in network.steps if s.organization == organization and s.release and s.managed]
     for step in steps:
         cluster = snapshot.cluster(step.cluster)
@@ -218,8 +237,10 @@ def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str
 
 
 def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report RUN-FAILED for the failure of the last deployment, if its step or another release is still not installed. The
-    failure is outdated otherwise."""
+    """Report RUN-FAILED if the last deployment failed and at least one planned release is still missing.
+
+    Once all releases are installed, the failure is no longer relevant.
+    """
     networks = {network.name: network for network in snapshot.networks}
     for result in (check for check in snapshot.checks if check.id == "last-run"):
         network = networks.get(result.facts.get("network", ""))
@@ -237,11 +258,15 @@ def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
 def _find_failed_step(
     snapshot: Snapshot, network: NetworkFacts, cluster: ClusterSnapshot, failure: CheckResult
 ) -> SnapshotStep | None:
-    """The step at which a run has failed, if it is still missing, and else the first missing one."""
+    """Return the step at which a run failed if its release is still missing, or else the first step with a missing
+    release.
+    """
     if at_work(snapshot, network.name) or not shows_releases(cluster):
         return None
-    # the refusal explains why new organizations are missing; HELM-MISSING says what to do about those that had keys
-    explained = with_keys(snapshot, network.name) if failure.code == "destructive-change" else frozenset()
+    # the refusal explains why new organizations are missing, while HELM-MISSING covers those that had keys
+    explained = (
+        find_organizations_with_keys(snapshot, network.name) if failure.code == "destructive-change" else frozenset()
+    )
     first_missing = None
     for step in list_planned_releases(network, cluster):
         if step.organization in explained or find_deployed(cluster, step) or has_rendered(cluster, step):
@@ -252,7 +277,7 @@ def _find_failed_step(
     return first_missing
 
 
-def _lost_organization_finding(missing: Sequence[SnapshotStep]) -> Finding:
+def _report_lost_organization(missing: Sequence[SnapshotStep]) -> Finding:
     first = missing[0]
     return locate_release(first).report(
         "HELM-MISSING",
@@ -265,15 +290,18 @@ def _lost_organization_finding(missing: Sequence[SnapshotStep]) -> Finding:
 
 
 def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report HELM-GONE once per release if rendered objects are missing, and for each Secret that the deployment creates from the
-    preset, such as a login for an image registry."""
+    """Report HELM-GONE for objects that were deleted after they were deployed.
+
+    There is one finding per release, and one for each Secret that the deployment creates from the preset, such as image
+    registry credentials.
+    """
     for network, cluster, step in list_observed_steps(snapshot):
         deleted = _list_deleted_objects(cluster, step) if step.managed else []
         if not deleted or at_work(snapshot, network.name):
             continue
         release = find_deployed(cluster, step)
         if release:
-            yield _report_deleted_of_release(network.name, release, *deleted)
+            yield _report_incomplete_release(network.name, release, *deleted)
         elif step.kind == "secret" and _has_deployed_release(cluster, step.namespace):
             for item in deleted:
                 cause = f"{item.kind} {item.name} is missing, although releases in its namespace are installed."
@@ -285,39 +313,45 @@ def _has_deployed_release(cluster: ClusterSnapshot, namespace: str | None) -> bo
 
 
 def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[ClusterItem]:
-    """Jobs are excluded, because they may be deleted when they have finished."""
+    """Return a step's missing objects, except for Jobs, which may be deleted once they finish."""
     return [
         item for item in list_missing(cluster, step.renders) if item.kind != "Job" and cluster.covers(item.namespace)
     ]
 
 
-def _report_deleted_of_release(
+def _report_incomplete_release(
     network: str, release: ReleaseState, first: ClusterItem, *others: ClusterItem
 ) -> Finding:
     remedy = _RECREATE
     command = bevel_tui_command(network)
-    if release.network is None:  # a deployment does not repair what another program installed
+    if release.network is None:  # a deployment does not repair releases that another tool installed
         remedy, command = advise_rollback(release.name, release.namespace, release.revision)
-    cause = f"{first.kind} {first.name} is missing, although release {release.name}, which created it, is installed."
-    if others:
-        cause += f" {len(others)} more of its objects are missing."
+    cause = f"{first.kind} {first.name} is missing, although its release {release.name} is installed."
+    if len(others) == 1:
+        cause += " 1 more object from this release is missing."
+    elif others:
+        cause += f" {len(others)} more objects from this release are missing."
     evidence = (abbreviate([f"{item.kind} {item.name}" for item in others], 8),)
     return first.report("HELM-GONE", cause, remedy, command=command, evidence=evidence)
 
 
-#: seconds after the end of its Jobs in which the results of a release may not have been observed yet
-_RESULT = 60.0
+#: how long after a release's Jobs complete their results may still be absent from the snapshot
+_RESULT_GRACE_SECONDS = 60.0
 
 
 def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report JOB-NO-RESULT if all Jobs of a release are complete, but objects that they should have created are
-    missing. A StatefulSet counts as well if its organization has keys, because Fabric's CA creates its certificate itself."""
+    """Report JOB-NO-RESULT if a release's Jobs have all completed, but objects that they should have created are
+    missing.
+
+    If the organization has keys, StatefulSets are treated in the same way, because the Fabric CA creates its own
+    certificate.
+    """
     reported: set[tuple[str, ClusterItem]] = set()  # several releases may create the same object
     for network, cluster, step in list_observed_steps(snapshot):
         missing = list_missing(cluster, step.produces)
         if not missing or not find_deployed(cluster, step):
             continue
-        has_keys = step.organization in with_keys(snapshot, network.name)
+        has_keys = step.organization in find_organizations_with_keys(snapshot, network.name)
         creator = _find_creator(cluster, step, has_keys=has_keys)
         if creator is None:
             continue
@@ -329,19 +363,23 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: bool) -> ClusterItem | None:
-    """The object that has created the results of a step. None if it may not have done so yet."""
+    """Return the Job or StatefulSet that should have created a step's results, or None if it is too early to tell."""
     jobs = list_rendered(cluster, step, "Job")
     if jobs:
-        is_settled = all(age(cluster, job.condition("Complete").changed_at) >= _RESULT for job in jobs)
+        is_settled = all(age(cluster, job.condition("Complete").changed_at) >= _RESULT_GRACE_SECONDS for job in jobs)
         return locate(cluster, "Job", jobs[-1]) if is_settled else None
     for stateful_set in reversed(list_rendered(cluster, step, "StatefulSet") if step.managed and has_keys else []):
-        if stateful_set.ready_replicas and age(cluster, stateful_set.created_at) >= 3 * _RESULT:
+        if stateful_set.ready_replicas and age(cluster, stateful_set.created_at) >= 3 * _RESULT_GRACE_SECONDS:
             return locate(cluster, "StatefulSet", stateful_set)
     return None
 
 
 def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: ClusterItem, *, has_keys: bool) -> Finding:
-    """If the organization has keys, the result has existed, and another run of its creator could create another key."""
+    """Create the JOB-NO-RESULT finding for a missing object.
+
+    If the organization has keys, the object existed before, and running its creator again could generate a different
+    key.
+    """
     title = f"{result.kind} {result.name}"
     cause = (
         f"Job {creator.name} is complete, but {title}, which release {step.release} should have created, is missing."
@@ -349,11 +387,11 @@ def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: Clu
     remedy = "Read the Job's log, then run the Job again."
     command = kubectl(creator.namespace, f"logs job/{creator.name} --all-containers")
     if has_keys:
-        cause = f"{title} of {step.organization} was deleted. {creator.kind} {creator.name} created it for release {step.release}."
+        cause = f"{title} in organization {step.organization} was deleted. {creator.kind} {creator.name} created it for release {step.release}."
         remedy = (
             "Restore the organization's backup, which recreates only what is missing. "
             "Without a backup, deploy while a running pod still mounts the object. "
-            f"{'Do not run the Job again' if creator.kind == 'Job' else 'Do not restart its pods'}, because doing so may create another key."
+            f"{'Do not run the Job again' if creator.kind == 'Job' else 'Do not restart its pods'}, because doing so may generate a new key."
         )
         command = _RESTORE
     return creator.report("JOB-NO-RESULT", cause, remedy, command=command, evidence=(f"{title} is missing",))

@@ -1,4 +1,7 @@
-"""Rules POD-IMG-*: images that cannot be pulled. These problems are permanent after the registry has refused twice."""
+"""Rules for images that cannot be pulled (POD-IMG-*).
+
+A problem counts as permanent once the registry has rejected the pull twice.
+"""
 
 from __future__ import annotations
 
@@ -24,23 +27,26 @@ from bevel_tui.records.objects import ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: a version of a ledger's node, such as 2.5.4 or v23.4
+#: a ledger node's version, such as 2.5.4 or v23.4
 _NODE_VERSION = LazyRegex(r"v?\d+(?:\.\d+)+$")
-#: images beside the nodes, gateways included, which have versions of their own
-_HELPER = LazyRegex(
+#: supporting images, including gateways, which are versioned independently of the ledger nodes
+_SUPPORTING_IMAGE = LazyRegex(
     r"[-/](?:\w+-)?(?:ca|hooks|alpine|tools|web|couchdb|mongodb?|vault|kubectl|postgres\w*|mysql|emissary|aes|\w*-?ingress|external-dns)$"
 )
-#: seconds after which a registry that does not answer is no longer a temporary problem
-_PATIENCE = 300.0
+#: how long a registry can be unresponsive before the problem no longer counts as transient
+_TRANSIENT_SECONDS = 300.0
 
 
 def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report containers in the states ErrImagePull, ImagePullBackOff, ImageInspectError, InvalidImageName or ErrImageNeverPull."""
+    """Report containers that are waiting because their image cannot be pulled or used.
+
+    The waiting reasons are ErrImagePull, ImagePullBackOff, ImageInspectError, InvalidImageName and ErrImageNeverPull.
+    """
     for pod, container in list_waiting_containers(snapshot):
         reason = container.waiting.reason
         if reason in {"ErrImagePull", "ImagePullBackOff"}:
-            yield _pull_finding(snapshot, pod, container)
-        elif reason == "ImageInspectError":  # the runtime cannot look the image up, and the kubelet retries
+            yield _report_failed_pull(snapshot, pod, container)
+        elif reason == "ImageInspectError":  # the runtime cannot look up the image, and the kubelet keeps retrying
             message = container.waiting.message or reason
             yield report_message("inspect", snapshot, pod, message, f"Container {container.name} cannot start")
         elif reason in {"InvalidImageName", "ErrImageNeverPull"}:
@@ -48,7 +54,7 @@ def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
-    image = repr(quote(_image_of(pod, container)))
+    image = repr(quote(_get_image(pod, container)))
     reason = container.waiting.reason
     problem = f"the image {image} is not on its node, and its imagePullPolicy is Never"
     remedy = "Load the image onto the node, or change imagePullPolicy from Never to IfNotPresent."
@@ -62,46 +68,48 @@ def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: Conta
     return locate(snapshot, "Pod", pod).report("POD-IMG-NAME", cause, remedy, evidence=evidence, terminal=True)
 
 
-#: containerd: remotes/docker, with `ns` if a mirror is asked in place of the registry
-_ANSWER = LazyRegex(
+#: containerd: remotes/docker. The URL includes `ns` if the request went to a mirror instead of the registry
+_ERROR_RESPONSE = LazyRegex(
     r"unexpected status\b[^:]{0,40}:? https?://(?P<host>[^/\s]+)/\S*?(?:[?&]ns=(?P<registry>[\w.-]+))?: (?P<status>\d{3} [A-Za-z ]*[a-z])"
 )
 
 
-def _describe_answer(answer: re.Match[str]) -> str:
-    """What to do if a server was reached, but gave an error in place of the image."""
-    if answer["registry"]:
+def _advise_on_response(response: re.Match[str]) -> str:
+    """Return the remedy for a registry or mirror that responded with an HTTP error instead of the image."""
+    if response["registry"]:
         return (
-            f"{answer['host']} is configured as a mirror for {answer['registry']} on the node, and returns {answer['status']}. Repair the mirror, or "
+            f"{response['host']} is configured as a mirror for {response['registry']} on the node, and returns {response['status']}. Fix the mirror, or "
             "remove it from the container runtime's registry settings."
         )
-    if answer["status"].startswith("4"):  # the same request would be rejected again
+    if response["status"].startswith("4"):  # retrying does not help, because the same request would be rejected again
         return (
-            f"{answer['host']} rejects the request with {answer['status']}. "
+            f"{response['host']} rejects the request with {response['status']}. "
             "Pull the image on another machine to see the registry's reason, or read the registry's log."
         )
-    return f"{answer['host']} returns {answer['status']}. Check the registry's status, and try again later."
+    return f"{response['host']} returns {response['status']}. Check the registry's status, and try again later."
 
 
-def _pull_finding(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
-    image = _image_of(pod, container)
+def _report_failed_pull(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
+    image = _get_image(pod, container)
     events = _list_pull_errors(snapshot, pod, image)
     texts = [*(event.message for event in events), container.waiting.message]
     message = _choose_pull_message(texts, image)
     explanation, paraphrase = _explain_pull(message, pod, image)
     if explanation.code == "POD-IMG-NOTFOUND":
-        explanation = replace(explanation, remedy=_missing_image_remedy(image))
+        explanation = replace(explanation, remedy=_advise_on_missing_image(image))
     elif explanation.code == "POD-IMG-AUTH":
         explanation = _explain_login(snapshot, pod, explanation, message)
-        paraphrase = "" if _find_missing_pull_secrets(snapshot, pod) else paraphrase  # only the whole cause names them
+        paraphrase = (
+            "" if _find_missing_pull_secrets(snapshot, pod) else paraphrase
+        )  # only the full cause lists the missing Secrets
     waited = age(snapshot, pod.condition("PodScheduled").changed_at)
-    # a back-off means that a retry has failed, too
+    # a back-off means that a retry has also failed
     has_retried = container.waiting.reason == "ImagePullBackOff" or any(event.number("count") > 1 for event in events)
     return locate(snapshot, "Pod", pod).report(
         explanation.code,
         f"Container {container.name} cannot start: the image {quote(image)} cannot be pulled because {explanation.cause}.",
         explanation.remedy,
-        severity="warning" if explanation.code == "POD-IMG-TIMEOUT" and waited < _PATIENCE else "error",
+        severity="warning" if explanation.code == "POD-IMG-TIMEOUT" and waited < _TRANSIENT_SECONDS else "error",
         evidence=tuple(dict.fromkeys(quote(text) for text in texts if text))[-3:],
         command=explanation.command or None,
         terminal=explanation.is_final and has_retried,
@@ -114,29 +122,36 @@ def _list_pull_errors(snapshot: ClusterSnapshot, pod: Pod, image: str) -> list[K
 
 
 def _choose_pull_message(texts: Sequence[str], image: str) -> str:
-    """The newest text that is known, or else names a cause. The image's name is left out: its words may match a pattern."""
+    """Return the most recent message that matches a known pattern, or else the most recent one that gives a reason.
+
+    The image name is replaced with a placeholder, because parts of it could match a pattern.
+    """
     reasons = [text.replace(image, "IMAGE") if image else text for text in reversed(texts)]
-    latest_error = next(filter(_names_cause, reasons), reasons[0])
+    latest_error = next(filter(_has_reason, reasons), reasons[0])
     return next((text for text in reasons if find_meaning("pull", text)), latest_error)
 
 
 def _explain_pull(message: str, pod: Pod, image: str) -> tuple[Problem, str]:
-    """The problem, and for a known message its cause without the registry's words, which are in the evidence."""
-    explain_pull = partial(explain, "pull", message, pod, registry=_registry_of(image))
+    """Return the problem behind a failed pull, and a short version of its cause.
+
+    The short version omits the registry's message, which is already in the evidence. It is empty if the message is not
+    recognized.
+    """
+    explain_pull = partial(explain, "pull", message, pod, registry=_parse_registry(image))
     explanation = explain_pull()
     is_known = find_meaning("pull", message) is not None
     cause = explanation.cause
     if not is_known:
-        cause = f"the node reports an error ({cause})" if _names_cause(message) else "the registry did not send it"
-    if explanation.code == "POD-IMG-TIMEOUT" and (answer := _ANSWER.search(message)):
-        explanation = replace(explanation, remedy=_describe_answer(answer))
+        cause = f"the node reports an error ({cause})" if _has_reason(message) else "the registry did not send it"
+    if explanation.code == "POD-IMG-TIMEOUT" and (response := _ERROR_RESPONSE.search(message)):
+        explanation = replace(explanation, remedy=_advise_on_response(response))
     cause = re.sub(r'(?:Failed to pull|Back-off pulling) image "IMAGE": (?:ErrImagePull: )?', "", cause)
     return replace(explanation, cause=cause), explain_pull(quotes=False).cause if is_known else ""
 
 
 def _explain_login(snapshot: ClusterSnapshot, pod: Pod, denial: Problem, message: str) -> Problem:
-    """Add to a denied image what the pod's pull Secrets tell."""
-    advice = denial.remedy  # it knows the names of its shared remedies
+    """Refine an access denied problem based on the pod's image pull Secrets."""
+    advice = denial.remedy  # an `Advice`, which tracks the shared remedies that it includes
     if has_advice(advice, load_advice("unblock-node"), NO_REMEDY):
         return denial
     secrets = ", ".join(_find_missing_pull_secrets(snapshot, pod))
@@ -149,15 +164,15 @@ def _explain_login(snapshot: ClusterSnapshot, pod: Pod, denial: Problem, message
         )
     pull_secrets = pod.spec.parts("imagePullSecrets")
     if pull_secrets:
-        return replace(denial, remedy=_rejected_login_remedy(pull_secrets[0].text("name"), message))
+        return replace(denial, remedy=_advise_on_rejected_login(pull_secrets[0].text("name"), message))
     return denial
 
 
-#: containerd and Docker, if none of the pod's Secrets has an entry for the registry
+#: what containerd and Docker report if none of the pod's Secrets has an entry for the registry
 _ANONYMOUS = LazyRegex(r"anonymous token|no basic auth credentials")
 
 
-def _rejected_login_remedy(secret: str, message: str) -> str:
+def _advise_on_rejected_login(secret: str, message: str) -> str:
     if _ANONYMOUS.search(message):
         return (
             "Check the image's name, because registries also deny access to repositories that do not exist. The node sent no credentials. "
@@ -181,10 +196,13 @@ def _find_missing_pull_secrets(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str
     return tuple(secret for secret in names if is_missing(snapshot, "Secret", pod.namespace, secret))
 
 
-def _missing_image_remedy(image: str) -> str:
-    """The remedy for an image that the registry does not have. The preset only sets the versions of ledger nodes."""
+def _advise_on_missing_image(image: str) -> str:
+    """Return the remedy for an image that is missing from the registry.
+
+    The remedy depends on the image, because the preset only sets the version of ledger nodes.
+    """
     repository, _, tag = image.rpartition(":")
-    if _NODE_VERSION.match(tag) and not _HELPER.search(repository):
+    if _NODE_VERSION.match(tag) and not _SUPPORTING_IMAGE.search(repository):
         return "Correct platform.version in the preset, or push the image to the registry. Then deploy again."
     return (
         "Compare the image with the names and tags in the registry. If you manage the registry, push the image to it. "
@@ -192,16 +210,16 @@ def _missing_image_remedy(image: str) -> str:
     )
 
 
-def _names_cause(message: str) -> bool:
-    """Whether a message contains more than the kubelet's delay before the next attempt."""
+def _has_reason(message: str) -> bool:
+    """Return whether a message gives a reason for a failed pull, rather than just reporting the kubelet's back-off."""
     return bool(message) and ("Back-off" not in message or "ErrImagePull: " in message)
 
 
-def _registry_of(image: str) -> str:
-    """The host in an image's name. Names without one refer to Docker Hub."""
+def _parse_registry(image: str) -> str:
+    """Return the registry host in an image name, or ``docker.io`` if the name has none."""
     host, slash, _ = image.partition("/")
     return host if slash and ("." in host or ":" in host or host == "localhost") else "docker.io"
 
 
-def _image_of(pod: Pod, container: ContainerStatus) -> str:
+def _get_image(pod: Pod, container: ContainerStatus) -> str:
     return container.image or find_container(pod, container.name).image

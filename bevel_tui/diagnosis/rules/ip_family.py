@@ -1,4 +1,4 @@
-"""Rule CLUSTER-IPV6: the pods of an IPv6-only cluster are not ready."""
+"""The CLUSTER-IPV6 rule, for pods that do not become ready in an IPv6-only cluster."""
 
 from __future__ import annotations
 
@@ -11,15 +11,18 @@ from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: seconds that a pod may take to become ready
-_STARTUP = 120.0
+#: how long a pod may take to become ready
+_STARTUP_SECONDS = 120.0
 
 
 def report_ipv6_only(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report CLUSTER-IPV6 while a running pod is not ready. A network that works there needs no warning."""
+    """Report CLUSTER-IPV6 if the cluster is IPv6-only and a running pod is not ready.
+
+    A network that works in such a cluster does not need a warning.
+    """
     problem = check_ip_family(read_snapshot(snapshot))
     pods = (pod for pod in snapshot.of("Pod") if pod.phase == "Running" and snapshot.covers(pod.namespace))
-    if problem and any(not pod.is_ready and age(snapshot, pod.created_at) > _STARTUP for pod in pods):
+    if problem and any(not pod.is_ready and age(snapshot, pod.created_at) > _STARTUP_SECONDS for pod in pods):
         cause = f"Pods in cluster {snapshot.cluster} are not ready, and {problem.cause}."
         command = kubectl(None, "get nodes -o wide")
         yield locate_cluster(snapshot.cluster).report(problem.code, cause, problem.remedy, command=command)

@@ -1,4 +1,4 @@
-"""Rules for Jobs that have failed, or that a sidecar keeps from completing."""
+"""Rules for Jobs that have failed, or that cannot complete because of a sidecar."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _REASONS = {
 
 
 def report_failed_jobs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report Jobs with the condition Failed: BackoffLimitExceeded, DeadlineExceeded, PodFailurePolicy."""
+    """Report Jobs that have the Failed condition (BackoffLimitExceeded, DeadlineExceeded or PodFailurePolicy)."""
     for job in snapshot.of("Job"):
         if job.condition("Failed").is_true:
             yield _report_failed_job(snapshot, job)
@@ -45,7 +45,7 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
     elif reason == "DeadlineExceeded" and not log:
         remedy = "Check the namespace's events to see whether the Job's pod started. If it only needed more time, raise activeDeadlineSeconds."
     elif not log and not pods:
-        remedy = "Kubernetes has deleted the Job's pod with its log. Deploy again: the deployment repeats the Job, and shows why it fails."
+        remedy = "Kubernetes has deleted the Job's pod and its log. Deploy again to rerun the Job and see why it fails."
     return locate(snapshot, "Job", job).report(
         "JOB-BACKOFF",
         f"{cause} Its log shows: {last_error}" if last_error else cause,
@@ -58,7 +58,10 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
 
 
 def _find_memory_kill(snapshot: ClusterSnapshot, pods: list[Pod]) -> Finding | None:
-    """The rules for containers skip pods that have ended, and a killed program logs no reason."""
+    """Return a POD-OOM finding if a container in any of these pods was OOM-killed.
+
+    The container rules skip finished pods, and a killed process does not log a reason, so Jobs need their own check.
+    """
     for pod in pods:
         for container in pod.all_statuses:
             if container.terminated.reason == "OOMKilled":
@@ -66,8 +69,8 @@ def _find_memory_kill(snapshot: ClusterSnapshot, pods: list[Pod]) -> Finding | N
     return None
 
 
-#: seconds for which other containers of a Job's pod may run after the first ones have finished
-_BESIDE = 120.0
+#: how long other containers in a Job's pod may keep running after the first ones have finished
+_SIDECAR_GRACE_SECONDS = 120.0
 
 
 def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -91,19 +94,21 @@ def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> It
 
 
 def _find_lingering_sidecar(snapshot: ClusterSnapshot, pod: Pod) -> str | None:
-    """The first container that still runs, a while after all others have succeeded."""
+    """Return the name of a container that is still running well after the pod's other containers have succeeded."""
     ends = [container.terminated for container in pod.statuses if container.terminated]
-    if not ends or any(end.exit_code or age(snapshot, end.finished_at) < _BESIDE for end in ends):
+    if not ends or any(end.exit_code or age(snapshot, end.finished_at) < _SIDECAR_GRACE_SECONDS for end in ends):
         return None
     return next((container.name for container in pod.statuses if "running" in container.part("state")), None)
 
 
 def _read_last_log(snapshot: ClusterSnapshot, job: Workload, pods: list[Pod]) -> tuple[str, ...]:
-    """The last log lines of a Job, from its newest pod with a log. Otherwise from a deleted pod, because a Job that
-    fails permanently deletes the pod that it kept restarting."""
+    """Return the last log lines from the Job's newest pod that has a log.
+
+    Fall back to the log of a deleted pod, because a Job that fails permanently deletes the pod that it kept restarting.
+    """
     keys = []
     for pod in sorted(pods, key=lambda pod: pod.created_at or 0.0, reverse=True):
         keys += [key for key in snapshot.logs if key.startswith(f"{pod.namespace}/{pod.name}/")]
-    of_any_pod = re.compile(rf"{re.escape(f'{job.namespace}/{job.name}')}-[a-z0-9]{{5}}/.+")
-    keys += filter(of_any_pod.fullmatch, reversed(tuple(snapshot.logs)))
+    log_key_pattern = re.compile(rf"{re.escape(f'{job.namespace}/{job.name}')}-[a-z0-9]{{5}}/.+")
+    keys += filter(log_key_pattern.fullmatch, reversed(tuple(snapshot.logs)))
     return next(filter(None, map(snapshot.logs.get, keys)), ())

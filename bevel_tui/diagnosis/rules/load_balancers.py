@@ -1,4 +1,4 @@
-"""Rules for Services of the type LoadBalancer: they have no address, or their address receives no traffic."""
+"""Rules for LoadBalancer Services that have no address, or whose address receives no traffic."""
 
 from __future__ import annotations
 
@@ -32,29 +32,32 @@ from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
-#: seconds for which a load balancer may have no address: without events, and with errors, which are retried
-_BALANCER = 120.0
-_REFUSED = 10.0
-#: warnings about a Service that are not about its load balancer [kubernetes: endpointslice controller; service controller]
-_OTHERS = ("FailedToUpdateEndpoint", "FailedToCreateEndpoint", "ClusterIP", "PortNotAllocated", "IPAddress")
-#: normal events that do not show a success [kubernetes: service controller; MetalLB: speaker]
-_ATTEMPTS = ("Ensuring", "nodeAssigned")
+#: how long a load balancer may go without an address: if there are no events, and if its controller is retrying after
+#: errors
+_ADDRESS_GRACE_SECONDS = 120.0
+_ERROR_GRACE_SECONDS = 10.0
+#: Service warnings that are unrelated to the load balancer [kubernetes: endpointslice controller; service controller]
+_UNRELATED_REASONS = ("FailedToUpdateEndpoint", "FailedToCreateEndpoint", "ClusterIP", "PortNotAllocated", "IPAddress")
+#: Normal events that do not indicate success [kubernetes: service controller; MetalLB: speaker]
+_ATTEMPT_REASONS = ("Ensuring", "nodeAssigned")
 _ADVERTISEMENTS = ("L2Advertisement", "BGPAdvertisement")
 METALLB_KINDS = ("IPAddressPool", *_ADVERTISEMENTS)
 
 
 def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report SVC-LBPEND for load balancers without an address, if the controller reports an error or has reported
-    nothing for two minutes."""
+    """Report SVC-LBPEND for load balancers that have no address.
+
+    A finding requires either an error from the controller, or two minutes without any report from it.
+    """
     for service in snapshot.of("Service"):
         if service.type != "LoadBalancer" or has_address(service):
             continue
         waited = age(snapshot, service.created_at)
         errors = _list_balancer_errors(snapshot, service)
         effect = f"Service {service.name} still has no load balancer address after {waited:.0f} s"
-        if errors and waited >= _REFUSED:
+        if errors and waited >= _ERROR_GRACE_SECONDS:
             yield report_message("balancer", snapshot, service, errors[-1], effect, evidence=errors[-3:])
-        elif waited >= _BALANCER:
+        elif waited >= _ADDRESS_GRACE_SECONDS:
             yield _report_silent_balancer(snapshot, service, effect)
 
 
@@ -75,8 +78,8 @@ def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, eff
     return report(f"{effect}.", remedy, command=kubectl(service.namespace, f"describe service {service.name}"))
 
 
-def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report SVC-LBPEND for a gateway that lacks an address because its Service asks for no load balancer."""
+def report_wrong_service_types(snapshot: Snapshot) -> Iterator[Finding]:
+    """Report SVC-LBPEND for a gateway that has no address because its Service is of the wrong type."""
     for check in snapshot.checks:
         cluster = snapshot.cluster(check.cluster)
         namespace, _, name = check.target.partition("/")
@@ -85,31 +88,37 @@ def report_other_service_types(snapshot: Snapshot) -> Iterator[Finding]:
         if cluster is None or service is None or (service_type := service.type) == wanted:
             continue
         if wanted == "NodePort":
-            cause = f"The gateway's Service {name} has the type {service_type} instead of NodePort."
+            cause = f"The gateway's Service {name} is of type {service_type} instead of NodePort."
             yield locate(cluster, "Service", service).report(
-                "SVC-LBPEND", cause, "Undo any manual change of the Service, then deploy again."
+                "SVC-LBPEND", cause, "Undo any manual changes to the Service, then deploy again."
             )
             continue
         yield locate(cluster, "Service", service).report(
             "SVC-LBPEND",
-            f"The gateway's Service {name} has the type {service_type} instead of LoadBalancer, so it gets no address.",
-            "Set the type to LoadBalancer. If the gateway then gets another address, deploy again.",
+            f"The gateway's Service {name} is of type {service_type} instead of LoadBalancer, so it has no address.",
+            "Set the type to LoadBalancer. If the gateway gets a new address, deploy again.",
             command=kubectl(namespace, f"""patch service {name} -p '{{"spec":{{"type":"LoadBalancer"}}}}'"""),
         )
 
 
 def _list_balancer_errors(snapshot: ClusterSnapshot, service: KubeService) -> list[str]:
-    """The warnings about a load balancer, oldest first. Cilium writes a condition instead."""
+    """Return the warning messages about a load balancer, oldest first.
+
+    False conditions are included, because Cilium sets a condition instead of creating an event.
+    """
     messages = [condition.message for condition in service.conditions if condition.is_false]
     for event in events_about(snapshot, service, "Service"):
-        if event.type == "Warning" and not event.reason.startswith(_OTHERS):
+        if event.type == "Warning" and not event.reason.startswith(_UNRELATED_REASONS):
             messages.append(event.message)
     return [message for message in messages if message]
 
 
 def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report SVC-NONODE for load balancers with an address if every node is excluded from them. `diagnose` only uses it as a
-    cause, because some controllers ignore the label."""
+    """Report SVC-NONODE for load balancers that have an address, if every node is excluded from load balancing.
+
+    `diagnose` shows this finding only if it explains another problem, because some controllers ignore the exclusion
+    label.
+    """
     nodes = snapshot.of("Node")
     if not excludes_all_nodes(read_snapshot(snapshot)):
         return
@@ -124,11 +133,15 @@ def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) 
 
 
 def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report SVC-LBSYNC for load balancers with an address whose controller has recently reported an error, and no success since.
-    `diagnose` only uses it as a cause, because the previous settings often still work."""
+    """Report SVC-LBSYNC for load balancers that have an address, but whose most recent update failed.
+
+    `diagnose` shows this finding only if it explains another problem, because the previous settings often still work.
+    """
     for service in filter(has_balancer_address, snapshot.of("Service")):
         events = list_recent_events(snapshot, service, "Service")
-        newest = next((event for event in events if not event.reason.startswith((*_OTHERS, *_ATTEMPTS))), None)
+        newest = next(
+            (event for event in events if not event.reason.startswith((*_UNRELATED_REASONS, *_ATTEMPT_REASONS))), None
+        )
         if newest and newest.type == "Warning":
             effect = f"The load balancer for Service {service.name} cannot be updated"
             finding = report_message("balancer", snapshot, service, newest.message, effect)
@@ -136,7 +149,7 @@ def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> It
 
 
 def _list_scheduling_errors(snapshot: ClusterSnapshot, service: ObjectRef) -> list[str]:
-    """Why the pods with which ServiceLB publishes a Service find no node."""
+    """Return the reasons why the ServiceLB pods for a Service cannot be scheduled."""
     reasons = []
     for pod in list_service_lb_pods(read_snapshot(snapshot), service):
         reasons += [e.message for e in events_about(snapshot, pod, "Pod") if e.type == "Warning"]
@@ -147,8 +160,11 @@ def _list_scheduling_errors(snapshot: ClusterSnapshot, service: ObjectRef) -> li
 
 
 def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report SVC-NOTRAFFIC if MetalLB has pools, and no advertisement for any of them. `diagnose` only uses it as a cause, because
-    another program may announce the addresses."""
+    """Report SVC-NOTRAFFIC if MetalLB has address pools but no advertisements.
+
+    `diagnose` shows this finding only if it explains another problem, because something else may announce the
+    addresses.
+    """
     pools = snapshot.of("IPAddressPool")
     if not pools or any(snapshot.of(kind) for kind in _ADVERTISEMENTS):
         return
@@ -163,8 +179,10 @@ def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) ->
 
 
 def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report SVC-NOTRAFFIC if Azure probes the path / of a load balancer, which gateways answer with 404. `diagnose` only uses it
-    as a cause, because a route may serve this path."""
+    """Report SVC-NOTRAFFIC if Azure's health probe requests ``/``, for which gateways return 404.
+
+    `diagnose` shows this finding only if it explains another problem, because a route may serve that path.
+    """
     if not any(node.spec.text("providerID").startswith("azure:") for node in snapshot.of("Node")):
         return
     for service in filter(has_balancer_address, snapshot.of("Service")):
@@ -181,7 +199,7 @@ def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
 
 
 def _list_probed_ports(service: KubeService) -> list[str]:
-    """The ports for which Azure uses its default HTTP probe."""
+    """Return the Service ports that Azure checks with its default HTTP probe."""
     has_own_probe = any("health-probe" in key for key in service.annotations)
     if has_own_probe or service.spec.text("externalTrafficPolicy") == "Local":
         return []

@@ -1,8 +1,8 @@
-"""Problems that are only visible in logs. Their patterns are in knowledge/failing_logs*.toml and in the platforms.
+"""Detect problems that are visible only in logs, using the patterns in knowledge/failing_logs*.toml and the platforms.
 
-Only logs of failing containers are read: those that ended with an error and are not ready, and those that have been
-running without being ready for a while, because Bevel's scripts loop. The first matching entry of the table counts,
-once per container.
+Only the logs of failing containers are searched. A container is failing if it exited with an error and is not ready, or
+if it has been running for a while without becoming ready, because Bevel's scripts retry in a loop. Each container gets
+at most one finding, from the first entry that matches.
 """
 
 from __future__ import annotations
@@ -40,21 +40,21 @@ from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: seconds for which a container must have been running without being ready before its log is evaluated
-_UNREADY = 60.0
-#: number of lines above a match that may explain it
-_NEARBY = 3
+#: how long a container must be running but not ready before its log is evaluated
+_UNREADY_SECONDS = 60.0
+#: how many lines before a match are searched for an explanation
+_CONTEXT_LINES = 3
 
 
 def is_failed_connection(code: str) -> bool:
-    """Whether a code is that of a problem that a network policy can cause."""
+    """Return whether a finding code describes a failed connection, which a network policy could cause."""
     return code in {"POD-EGRESS", "VLT-NET"} or is_wait(code)
 
 
 @cache
 def list_log_entries() -> tuple[Entry, ...]:
-    """Return the entries for the logs of failing containers, with those of the platforms, in the order in which they count."""
-    of_platforms = (
+    """Return all entries for the logs of failing containers, including the platforms' entries, in order of precedence."""
+    platform_entries = (
         Entry(
             id=pattern.problem.code.lower(),
             source="",
@@ -68,11 +68,11 @@ def list_log_entries() -> tuple[Entry, ...]:
         )
         for pattern in log_patterns()
     )
-    return (*load_table("failing_logs"), *of_platforms, *load_table("failing_logs_general"))
+    return (*load_table("failing_logs"), *platform_entries, *load_table("failing_logs_general"))
 
 
 def report_log_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report the problems in the logs of failing containers."""
+    """Report known problems in the logs of failing containers."""
     for pod in snapshot.of("Pod") if snapshot.logs else ():
         for container in pod.all_statuses:
             lines = read_log(snapshot, pod, container.name)
@@ -83,17 +83,20 @@ def report_log_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
 def _report_failing_log(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Iterator[Finding]:
     tries = _count_failures(snapshot, pod, container)
     known = _find_log_pattern(read_log(snapshot, pod, container.name)) if tries else None
-    if known is None or _needs_failing_neighbour(pod, container.name, known[1].string):
+    if known is None or _is_caused_by_other_container(pod, container.name, known[1].string):
         return
-    finding = _log_finding(snapshot, pod, container, *known)
-    # these problems end when the other side is available, so they are normal until a few attempts have failed
-    may_pass = finding.code == "VLT-NET" or is_wait(finding.code)
-    is_passing = may_pass and (tries < TRIES or _is_target_replaced(snapshot, finding))
-    yield finding.model_copy(update={"severity": "info"}) if is_passing else finding
+    finding = _report_log_match(snapshot, pod, container, *known)
+    # these problems resolve once the server is available, so the first few failed attempts are normal
+    may_be_transient = finding.code == "VLT-NET" or is_wait(finding.code)
+    is_transient = may_be_transient and (tries < TRIES or _is_target_replaced(snapshot, finding))
+    yield finding.model_copy(update={"severity": "info"}) if is_transient else finding
 
 
-def _needs_failing_neighbour(pod: Pod, container: str, line: str) -> bool:
-    """Whether a line is about a connection within the pod, and another container fails too. That one is reported."""
+def _is_caused_by_other_container(pod: Pod, container: str, line: str) -> bool:
+    """Return whether a log line reports a failed connection within the pod while another container is also failing.
+
+    In that case, the other container is reported instead.
+    """
     neighbours = (entry for entry in pod.all_statuses if entry.name != container and not entry.is_ready)
     has_failing_neighbour = any(has_failed_last_run(entry) and count_failures(entry) >= TRIES for entry in neighbours)
     return has_failing_neighbour and states_failed_local_connection(line)
@@ -105,11 +108,14 @@ def _is_target_replaced(snapshot: ClusterSnapshot, finding: Finding) -> bool:
 
 
 def _count_failures(snapshot: ClusterSnapshot, pod: Pod, entry: ContainerStatus) -> int:
-    """The number of failures. 0 if the Job has succeeded since, and the maximum if it has failed permanently."""
+    """Return how many times a container has failed.
+
+    If the container belongs to a Job, return 0 once the Job has succeeded, and `TRIES` once it has failed permanently.
+    """
     tries = count_failures(entry)
     job = snapshot.find("Job", pod.namespace, pod.owner.name) if pod.owner.kind == "Job" else None
     if job is None:
-        # a program may retry without exiting. The cluster's own programs wait for no deployment
+        # a process may retry without exiting. Cluster components never need to wait for a deployment
         running_for = age(snapshot, entry.running.started_at)
         if not tries and (running_for >= OVERDUE or not snapshot.covers(pod.namespace)):
             return TRIES
@@ -131,24 +137,24 @@ def _is_failing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus)
         return True
     ready = pod.condition("Ready")
     is_running = pod.phase != "Failed" and "running" in container.part("state")
-    return is_running and ready.is_false and age(snapshot, ready.changed_at) >= _UNREADY
+    return is_running and ready.is_false and age(snapshot, ready.changed_at) >= _UNREADY_SECONDS
 
 
 def _find_log_pattern(lines: tuple[str, ...]) -> tuple[Entry, re.Match[str]] | None:
-    troubled_lines = [line for line in without_survived_problems(lines) if not is_calm(line)]
-    text = "\n".join(troubled_lines)  # one search instead of one for each line
+    problem_lines = [line for line in without_survived_problems(lines) if not is_calm(line)]
+    text = "\n".join(problem_lines)  # search the whole text once instead of searching each line
     for entry, _ in match_entries(list_log_entries(), text):
         if not entry.has_context(lines):
             continue
-        for line in reversed(troubled_lines):
+        for line in reversed(problem_lines):
             match = entry.search(line)
-            if match and (is_failed_connection(entry.code) or not _is_survived_warning(line, troubled_lines)):
+            if match and (is_failed_connection(entry.code) or not _is_non_fatal_warning(line, problem_lines)):
                 return entry, match
     return None
 
 
-def _is_survived_warning(line: str, lines: list[str]) -> bool:
-    """Whether a line is a warning, and the program has ended with another error after it."""
+def _is_non_fatal_warning(line: str, lines: list[str]) -> bool:
+    """Return whether a line is only a warning, and the process later failed with a different error."""
     if read_level(line) != WARNING:
         return False
     later_errors = [later for later in lines[lines.index(line) + 1 :] if read_level(later) < WARNING]
@@ -156,14 +162,15 @@ def _is_survived_warning(line: str, lines: list[str]) -> bool:
 
 
 _PERMISSION = LazyRegex(r"serviceaccount:\S+ cannot (?P<verb>\w+) resource \"(?P<resource>[\w./-]+)\"")
-#: Vault's client logs a failed request above the response, which has at most this number of lines [vault: api/response.go]
+#: Vault's client logs a failed request just before the response, which is at most `_RESPONSE_LINES` long [vault:
+#: api/response.go]
 _VAULT_REQUEST = LazyRegex(r"\bURL: ([A-Z]+ https?://(?!\S*@)[\w.:/-]+)")
 _RESPONSE_LINES = 5
-#: an address with its port, and not the place of a line of code
+#: a host and port, but not a source location such as main.go:42
 _ADDRESS = LazyRegex(r"\b(?:[\w-]+\.)+(?!go:|java:|rs:)[\w-]+:\d{2,5}\b")
 
 
-def _log_finding(
+def _report_log_match(
     snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, entry: Entry, match: re.Match[str]
 ) -> Finding:
     line = match.string
@@ -171,7 +178,7 @@ def _log_finding(
     described = match.groupdict().get("file") or target
     problem = f"Container {container.name}: {entry.cause}" + (f" ({described})." if described else ".")
     quotation, details = _quote_log(read_log(snapshot, pod, container.name), match)
-    # kubectl rejects --previous for a container's first run
+    # kubectl rejects --previous during a container's first run
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.flag("lastState") else "")
     remedy, repair = advise_on_full_disk(snapshot, pod) if entry.code == "PVC-FULL" else Remedy(entry.remedy)
     evidence = [line]
@@ -188,17 +195,22 @@ def _log_finding(
         command=repair or kubectl(pod.namespace, arguments),
         evidence=evidence,
         terminal=entry.is_final,
-        blames=_blamed_objects(snapshot, pod, entry.code, target),
+        blames=_list_blamed_objects(snapshot, pod, entry.code, target),
         facts=Facts(quotation=quotation or quote(extract_message(line)), problem=problem),
     )
     return extend_cause(finding, details) if details else finding
 
 
 def _quote_log(lines: tuple[str, ...], match: re.Match[str]) -> tuple[str, str]:
-    """The quotation for a known line, and the sentences that present it and the failed request. Both may be empty."""
+    """Return the log excerpt for a matched line, and the sentences that quote it along with any failed Vault request.
+
+    Either can be empty.
+    """
     position = lines.index(match.string)
-    # a script's last message follows the error of the command that has failed
-    quotation = quote_details(match, lines[position + 1 :] or tuple(filter(is_error, lines[:position][-_NEARBY:])))
+    # a script prints its final message after the error from the command that failed
+    quotation = quote_details(
+        match, lines[position + 1 :] or tuple(filter(is_error, lines[:position][-_CONTEXT_LINES:]))
+    )
     sentences = []
     requests = _VAULT_REQUEST.findall("\n".join(lines[:position][-_RESPONSE_LINES:]))
     if requests:
@@ -209,7 +221,7 @@ def _quote_log(lines: tuple[str, ...], match: re.Match[str]) -> tuple[str, str]:
 
 
 def _find_target(entry: Entry, match: re.Match[str]) -> str | None:
-    """The host, port or right that a line is about."""
+    """Return the host, port or permission that a log line refers to."""
     groups = match.groupdict()
     permission = _PERMISSION.search(match.string)
     if permission:
@@ -220,8 +232,8 @@ def _find_target(entry: Entry, match: re.Match[str]) -> str | None:
     return target
 
 
-def _blamed_objects(snapshot: ClusterSnapshot, pod: Pod, code: str, target: str | None) -> Iterator[str]:
-    """The objects behind the target in a log: a Vault, a host of the ledger, a Service of the cluster."""
+def _list_blamed_objects(snapshot: ClusterSnapshot, pod: Pod, code: str, target: str | None) -> Iterator[str]:
+    """Yield the keys of the objects that may have caused a logged error: Vaults, network policies, hosts and Services."""
     if code.startswith("VLT-"):
         yield from (f"Vault//{vault.address}" for vault in snapshot.vaults if pod.namespace in vault.namespaces)
     if is_failed_connection(code):
@@ -231,12 +243,12 @@ def _blamed_objects(snapshot: ClusterSnapshot, pod: Pod, code: str, target: str 
 
 
 def list_objects_behind(snapshot: ClusterSnapshot, pod: Pod, host: str) -> Iterator[str]:
-    """Yield the keys of a host that a pod names, and of the Service to which it leads."""
+    """Yield the key of a host that a pod connects to, followed by the key of the Service behind it, if any."""
     yield f"Host//{host}"
     parts = strip_service_suffix(host).split(".")
     service_namespace = parts[1] if len(parts) == 2 else pod.namespace
     if len(parts) <= 2 and snapshot.find("Service", service_namespace, parts[0]) is not None:
         yield f"Service/{service_namespace}/{parts[0]}"
-    # a host name whose second part is an organization's namespace leads to a Service there, with any domain
+    # if a hostname's second label is an organization's namespace, it points to a Service there, whatever the domain
     if len(parts) > 2 and snapshot.find("Namespace", None, parts[1]) and snapshot.find("Service", parts[1], parts[0]):
         yield f"Service/{parts[1]}/{parts[0]}"

@@ -1,7 +1,8 @@
-"""Rule CHANGED: objects that differ from their release, and policies that somebody added.
+"""The CHANGED rule, for objects that differ from their release and for manually added policies.
 
-A change is no problem by itself. While the ledger works, it is one line of information. It is only reported as a finding if it
-explains another one, and on a broken link it is the first suspect.
+A manual change is not a problem in itself, so it gets only a one-line note while the ledger is working. It is reported
+as a finding only if it explains another finding. If a link in the request path is broken, a manual change is the first
+suspect.
 """
 
 from __future__ import annotations
@@ -28,14 +29,14 @@ from bevel_tui.records.objects import Pod, matches_selector, parse_time
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot
 from bevel_tui.records.text.shell import quoted
 
-#: units for times, by their length in seconds
+#: time units and their lengths in seconds
 _UNITS = ((86400, "days"), (3600, "hours"), (60, "minutes"))
-#: the kinds between a gateway and a node. Their annotations are settings
-_WAY_KINDS = frozenset({*ROUTE_KINDS, "Host", "TLSContext", "Listener", "Service", "IngressClass"})
-#: the kinds whose changes can stop a running program
-_PROGRAM_KINDS = frozenset({*WORKLOADS, "ConfigMap", "Secret", "Service"})
-#: a gateway also needs the rights to read its routes
-_GATEWAY_KINDS = {*_WAY_KINDS, *_PROGRAM_KINDS, "ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"}  # fmt: skip
+#: the kinds that route traffic from a gateway to a node. Their annotations affect their behaviour
+_ROUTING_KINDS = frozenset({*ROUTE_KINDS, "Host", "TLSContext", "Listener", "Service", "IngressClass"})
+#: the kinds in which a change can break a running workload
+_WORKLOAD_RELATED_KINDS = frozenset({*WORKLOADS, "ConfigMap", "Secret", "Service"})
+#: a gateway also needs permission to read its routes
+_GATEWAY_KINDS = {*_ROUTING_KINDS, *_WORKLOAD_RELATED_KINDS, "ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"}  # fmt: skip
 
 
 def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -46,7 +47,7 @@ def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Itera
 
 
 def _has_own_rule(snapshot: ClusterSnapshot, change: ChangedObject) -> bool:
-    """Whether WL-ZERO or HELM-GONE reports the change."""
+    """Return whether a change is already reported as WL-ZERO or HELM-GONE."""
     if change.fields == (DELETED,):
         return snapshot.knows(change.kind)
     obj = snapshot.find(change.kind, change.namespace, change.name)
@@ -56,12 +57,12 @@ def _has_own_rule(snapshot: ClusterSnapshot, change: ChangedObject) -> bool:
 def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
     clause = describe_change(change, snapshot.now)
     if change.fields == (CREATED,):
-        problem = f"{name_object(change)} belongs to no release"
-        remedy = "Ask the policy's owner to allow the ledger's connections in it, or to delete it."
+        problem = f"{name_object(change)} is not part of any release"
+        remedy = "Ask the policy's owner to allow the ledger's connections or delete the policy."
     else:
         problem = f"{name_object(change)} differs from release {change.release}"
-        remedy = f"Undo the manual changes of release {change.release}" if _needs_helm(change) else "Undo the change"
-        remedy += ", and restart the pods that read it." if _find_readers(snapshot, change) else "."
+        remedy = f"Undo the manual changes to release {change.release}" if _needs_helm(change) else "Undo the change"
+        remedy += f", and restart the pods that use the {change.kind}." if _find_readers(snapshot, change) else "."
     is_image_changed = any(path.endswith(".image") for path in change.fields)
     fields = [f"changed: {describe_field(change, path)}" for path in change.fields[:8]]
     return ClusterItem(snapshot.cluster, change.kind, change.namespace, change.name).report(
@@ -75,7 +76,10 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
 
 
 def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> str:
-    """Return one shell line that undoes a change, with the placeholder CONTEXT. Another owner's policy is only shown."""
+    """Return a one-line shell command that undoes a change, with CONTEXT as a placeholder.
+
+    For a policy that is not part of a release, the command only shows the policy, because somebody else owns it.
+    """
     if not change.release:
         return kubectl(change.namespace, f"describe {change.kind.lower()} {change.name}")
     commands = _list_helm_commands(snapshot, change) if _needs_helm(change) else [_build_patch_command(change)]
@@ -86,7 +90,10 @@ def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> st
 
 
 def _list_helm_commands(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
-    """Helm applies the whole release, and fails at any object with a changed port. So patches precede the rollback."""
+    """Return the commands that roll back a release, preceded by patches for its changed objects.
+
+    The patches must come first, because Helm applies the whole release and fails on any object with a changed port.
+    """
     namespace = _find_release_namespace(snapshot, change)
     siblings = [one for one in snapshot.changed if (one.namespace, one.release) == (namespace, change.release)]
     changes = [change, *(sibling for sibling in siblings if sibling is not change and _needs_helm(sibling))]
@@ -103,13 +110,16 @@ def _build_patch_command(change: ChangedObject) -> str:
 
 
 def describe_change(change: ChangedObject, now: float) -> str:
-    """``type: LoadBalancer -> ClusterIP, with kubectl-patch, 5 minutes ago``."""
+    """Describe a change, for example ``type: LoadBalancer -> ClusterIP, with kubectl-patch, 5 minutes ago``."""
     parts = (describe_fields(change), f"with {change.by}" if change.by else "", _describe_age(now, change.when))
     return ", ".join(filter(None, parts))
 
 
 def summarize_changes(snapshot: Snapshot, network: NetworkFacts | None = None) -> str:
-    """Return the line of information about the changes of a network, or of all. It names the newest. Empty if there are none."""
+    """Return a one-line summary of the manual changes in one network, or in all networks.
+
+    The summary describes the most recent change and counts the others. It is empty if nothing was changed.
+    """
     changes = [
         (cluster, change)
         for cluster in snapshot.clusters
@@ -127,9 +137,10 @@ def summarize_changes(snapshot: Snapshot, network: NetworkFacts | None = None) -
 def list_suspects(
     snapshot: Snapshot, cluster: str, namespace: str, release: str, part: Literal["way", "node"]
 ) -> list[str]:
-    """Return the ids of the findings about changes that can break a link, the newest change first.
+    """Return the finding IDs of the manual changes that could have broken part of a request path, newest first.
 
-    ``node`` is the program of a release with its settings. ``way`` leads from the gateway to it.
+    `part` is ``node`` for the release's workload and its configuration, or ``way`` for the route from the gateway to
+    that workload.
     """
     observed = snapshot.cluster(cluster)
     if observed is None or not observed.changed:
@@ -137,28 +148,28 @@ def list_suspects(
     pods = _list_release_pods(snapshot, observed, namespace, release)
     changes = [change for change in observed.changed if _selects_any(observed, change, pods)]
     if part == "node":
-        changes += _list_program_changes(observed, namespace, release, pods)
+        changes += _list_node_changes(observed, namespace, release, pods)
     else:
-        changes += _list_way_changes(snapshot, observed, namespace, release)
+        changes += _list_route_changes(snapshot, observed, namespace, release)
     suspects = [change for change in changes if _is_significant(change) and not _has_own_rule(observed, change)]
     suspects.sort(key=lambda change: change.when, reverse=True)
     return list(dict.fromkeys(_report_change(observed, change).id for change in suspects))
 
 
-def _list_program_changes(
+def _list_node_changes(
     cluster: ClusterSnapshot, namespace: str, release: str, pods: Sequence[Pod]
 ) -> Iterator[ChangedObject]:
     mounted = {pair for pod in pods for pair in list_read_objects(pod)}
     for change in cluster.changed:
         is_read = change.release == release or (change.kind, change.name) in mounted
-        if change.namespace == namespace and change.kind in _PROGRAM_KINDS and is_read:
+        if change.namespace == namespace and change.kind in _WORKLOAD_RELATED_KINDS and is_read:
             yield change
 
 
-def _list_way_changes(
+def _list_route_changes(
     snapshot: Snapshot, cluster: ClusterSnapshot, namespace: str, release: str
 ) -> Iterator[ChangedObject]:
-    """The changes of a node's routes, and of its gateway."""
+    """Yield the changes to a node's routes and to its gateway."""
     endpoints = (endpoint for endpoint in snapshot.list_endpoints(cluster.cluster) if endpoint.gateway)
     gateways = {endpoint.gateway.partition("/")[0] for endpoint in endpoints if endpoint.service_namespace == namespace}
     gateway_pods = [pod for pod in cluster.of("Pod") if pod.namespace in gateways]
@@ -166,24 +177,27 @@ def _list_way_changes(
         if _find_release_namespace(cluster, change) in gateways:
             if change.kind in _GATEWAY_KINDS or _selects_any(cluster, change, gateway_pods):
                 yield change
-        elif change.namespace == namespace and _is_on_way(change, release):
+        elif change.namespace == namespace and _is_on_route(change, release):
             yield change
 
 
-def _is_on_way(change: ChangedObject, release: str) -> bool:
-    """The routes of a node may have a release of their own that is named after it."""
+def _is_on_route(change: ChangedObject, release: str) -> bool:
+    """Return whether a change affects the route to a release's node.
+
+    A node's routes may be in a separate release that is named after the node's release.
+    """
     is_route_of_node = change.kind != "Service" and change.release.rpartition("-")[0] == release
-    return change.kind in _WAY_KINDS and (change.release == release or is_route_of_node)
+    return change.kind in _ROUTING_KINDS and (change.release == release or is_route_of_node)
 
 
 def _is_significant(change: ChangedObject) -> bool:
-    """Whether more has changed than the labels and notes of an object."""
-    harmless = ("labels.",) if change.kind in _WAY_KINDS else ("labels.", "annotations.")
+    """Return whether a change involves more than labels and purely informational annotations."""
+    harmless = ("labels.",) if change.kind in _ROUTING_KINDS else ("labels.", "annotations.")
     return not all(field.startswith(harmless) for field in change.fields)
 
 
 def _selects_any(cluster: ClusterSnapshot, change: ChangedObject, pods: Sequence[Pod]) -> bool:
-    """Whether the change is one of a network policy for any of these pods."""
+    """Return whether the changed object is a network policy that selects any of these pods."""
     policy = cluster.find(change.kind, change.namespace, change.name) if change.kind == "NetworkPolicy" else None
     if policy is None:
         return False
@@ -198,12 +212,14 @@ def _list_release_pods(snapshot: Snapshot, cluster: ClusterSnapshot, namespace: 
 
 
 def _find_release_namespace(snapshot: ClusterSnapshot, change: ChangedObject) -> str:
-    """An object of the whole cluster has no namespace, but its release has."""
+    """Return the namespace of a changed object or, for a cluster-scoped object, the namespace of its release."""
     return change.namespace or next((one.namespace for one in snapshot.releases if one.name == change.release), "")
 
 
 def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
-    """The pods of a StatefulSet that keep a changed template after a rollback, because they are not ready."""
+    """Return the names of a StatefulSet's pods that are not ready, and would keep the changed template after a
+    rollback.
+    """
     if change.kind != "StatefulSet" or not any(path.startswith("template.") for path in change.fields):
         return []
     unready_pods = (pod for pod in snapshot.of("Pod") if pod.namespace == change.namespace and not pod.is_ready)
@@ -211,13 +227,16 @@ def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[s
 
 
 def _find_readers(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
-    """The pods that read a ConfigMap or a Secret. They need a restart, because most programs read it only when they start."""
+    """Return the names of the pods that use a changed ConfigMap or Secret.
+
+    These pods need a restart, because most containers read their configuration only at startup.
+    """
     pods = (pod for pod in snapshot.of("Pod") if pod.namespace == change.namespace and not pod.has_ended)
     return [pod.name for pod in pods if (change.kind, change.name) in list_read_objects(pod)]
 
 
 def list_read_objects(pod: Pod) -> Iterator[tuple[str, str]]:
-    """Yield (kind, name) of what a pod mounts, or takes all variables from."""
+    """Yield ``(kind, name)`` for each object that a pod mounts or imports with ``envFrom``."""
     yield from list_mounted_objects(pod)
     for container in pod.pod_spec.containers:
         for source in container.parts("envFrom"):

@@ -1,9 +1,9 @@
-"""Rules for missing objects that pods need.
+"""Rules for missing objects that pods depend on.
 
-- POD-CFG: Kubernetes cannot create a container, mostly because a Secret or ConfigMap is missing.
-- SA-MISSING, MOUNT-FAIL, POD-ATTACH, PVC-MISSING: an account, volume or claim is missing or cannot be used.
-- POD-MOUNT: a pod in ContainerCreating waits for an object. This is never permanent, because the object may be
-  created at any time.
+- POD-CFG: Kubernetes cannot create a container, usually because a Secret or ConfigMap is missing.
+- SA-MISSING, MOUNT-FAIL, POD-ATTACH, PVC-MISSING: a ServiceAccount, volume or claim is missing or unusable.
+- POD-MOUNT: a pod in ContainerCreating is waiting for an object. This is never treated as permanent, because the object
+  could be created at any time.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 from bevel_tui.records.text.shell import quoted
 
-#: seconds after which a node must have noticed a new object
+#: how many seconds a node may take to notice a new object
 LAG = 10.0
 _REASONS = {"CreateContainerConfigError", "CreateContainerError"}
 _MISSING = LazyRegex(r'(?i)(?P<kind>secret|configmap) "(?P<name>[^"]+)" not found')
@@ -41,33 +41,41 @@ _DEPLOY_CREATOR = (
     "Deploy the release that creates it (see `produces` in the output of bevel-tui plan). If it existed before, restore it from a backup "
     "(bevel-tui restore)."
 )
-#: remedy for a missing object outside the networks, which neither their plans nor their backups have
-_OTHER_PROGRAM = "Find the object in the program's installation guide. Apply the manifest that has it, or check the controller that creates it."
+#: the remedy for a missing object outside the networks, which is not covered by their plans or backups
+_CHECK_INSTALLATION_GUIDE = (
+    "Look up the object in the component's installation guide. "
+    "Apply the manifest that defines it, or check the controller that creates it."
+)
 
 
 def report_configuration_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report containers in the state CreateContainerConfigError. This is not permanent while the step that creates
-    the missing object is running."""
+    """Report containers that are waiting with the reason CreateContainerConfigError or CreateContainerError.
+
+    The problem is not treated as permanent while the step that creates the missing object is still running.
+    """
     for pod, container in list_waiting_containers(snapshot):
         if container.waiting.reason in _REASONS:
-            yield _configuration_finding(snapshot, pending, pod, container.name, container.waiting.message)
+            yield _report_configuration_error(snapshot, pending, pod, container.name, container.waiting.message)
 
 
 def _advise_on_credentials(snapshot: ClusterSnapshot, pod: Pod, kind: str, secret: str) -> Remedy | None:
-    """How to create the Secret of external-dns, with the key that its pod reads if this is known. None for other objects."""
+    """Return instructions for creating external-dns's credentials Secret, or None for any other object.
+
+    The command includes the key that the pod reads, if it is known.
+    """
     containers = pod.pod_spec.containers
     if kind != "Secret" or not any("/external-dns" in container.image for container in containers):
         return None
     references = (variable.part("valueFrom", "secretKeyRef") for container in containers for variable in container.env)
     key = next((reference.text("key") for reference in references if reference.value("name") == secret), "")
     return Remedy(
-        "No release creates this Secret, and backups do not contain it. Create it from a file that has the credential and the name of "
-        "the Secret's key.",
+        "No release creates this Secret, and backups do not contain it. Create it from a file that contains the credential and is "
+        "named after the Secret's key.",
         advise_credentials(snapshot.context or snapshot.cluster, pod.namespace or "", secret, key),
     )
 
 
-def _configuration_finding(
+def _report_configuration_error(
     snapshot: ClusterSnapshot, pending: Pending, pod: Pod, container: str, message: str
 ) -> Finding:
     problem, blames = _explain_configuration_error(snapshot, pod, message)
@@ -81,17 +89,17 @@ def _configuration_finding(
         evidence=(message,),
         blames=blames,
         command=problem.command or None,
-        terminal=not waits and waited >= LAG and not _RACE.search(message),
+        terminal=not waits and waited >= LAG and not _TRANSIENT_ERROR.search(message),
     )
 
 
 def _explain_configuration_error(snapshot: ClusterSnapshot, pod: Pod, message: str) -> tuple[Problem, list[str]]:
-    """The problem, and the key of the object that is missing or incomplete, if there is one."""
+    """Return the problem that a container creation error describes, and the key of any missing or incomplete object."""
     missing = _MISSING.search(message)
     if missing:
         kind = _KINDS[missing["kind"].lower()]
         name = missing["name"]
-        remedy = _DEPLOY_CREATOR if snapshot.covers(pod.namespace) else _OTHER_PROGRAM
+        remedy = _DEPLOY_CREATOR if snapshot.covers(pod.namespace) else _CHECK_INSTALLATION_GUIDE
         command = kubectl(pod.namespace, f"get {kind.lower()}")
         remedy, command = _advise_on_credentials(snapshot, pod, kind, name) or (remedy, command)
         code = "VLT-TOKEN" if name == "roottoken" else "POD-CFG"
@@ -109,24 +117,25 @@ def _explain_configuration_error(snapshot: ClusterSnapshot, pod: Pod, message: s
 # plugin/pkg/admission/serviceaccount/admission.go
 MISSING_ACCOUNT = LazyRegex(r'error looking up service account \S+: serviceaccount "(?P<name>[^"]+)" not found')
 MISSING_CLAIM = LazyRegex(r'persistentvolumeclaim "(?P<name>[^"]+)" not found')
-#: temporary errors of a kubelet before it mounts a volume or creates a container, because its caches, its rights to the pod's objects, the
-#: CSI driver or the attachment are not ready yet [kubernetes: pkg/kubelet/util/manager, volumemanager;
-#: pkg/volume/csi; plugin/pkg/auth/authorizer/node]
-_RACE = LazyRegex(
+#: transient kubelet errors while mounting a volume or creating a container. They occur if the kubelet's caches, its
+#: access to the pod's objects, the CSI driver or the attachment are not ready yet [kubernetes:
+#: pkg/kubelet/util/manager, volumemanager; pkg/volume/csi; plugin/pkg/auth/authorizer/node]
+_TRANSIENT_ERROR = LazyRegex(
     r"(?i)not registered$|failed to sync \S+ cache|timed out waiting for the condition|not found in the list of registered CSI drivers"
     r"|no relationship found between node|volume attachment is being deleted|is not attached|has not yet been attached|context deadline exceeded"
 )
-#: seconds: time for temporary errors of a kubelet, short and long; time for the scheduler's first attempt
-RACE = 10.0
-PATIENCE = 180.0
+#: grace periods in seconds: for any volume error, for known transient kubelet errors, and for the scheduler's first
+#: attempt
+_VOLUME_GRACE_SECONDS = 10.0
+_TRANSIENT_GRACE_SECONDS = 180.0
 QUIET = 10.0
 
-#: events that only occur after all volumes are mounted
+#: event reasons that occur only after all volumes have been mounted
 _MOUNTED = {"Pulling", "Pulled", "Created", "Started"}
 
 
 def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report SA-MISSING for workloads whose pods are refused, until the ServiceAccount exists."""
+    """Report SA-MISSING for workloads that cannot create pods because their ServiceAccount does not exist."""
     for kind, workload, events in list_failed_creations(snapshot):
         match = MISSING_ACCOUNT.search_lines(event.message for event in events)
         if match is None or snapshot.find("ServiceAccount", workload.namespace, match["name"]):
@@ -137,7 +146,7 @@ def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iter
                 "SA-MISSING",
                 f"{kind} {workload.name} cannot create pods: ServiceAccount {match['name']} does not exist.",
                 "Reinstall the release that creates the account (for Bevel's pods, the first one in the namespace). A Helm hook that "
-                "runs before the installation or upgrade needs an account that is a hook too.",
+                "runs before an install or upgrade needs a ServiceAccount that is also a hook.",
                 command=kubectl(workload.namespace, "get serviceaccounts"),
                 evidence=(match.string,),
                 blames=(f"ServiceAccount/{workload.namespace}/{match['name']}",),
@@ -146,14 +155,16 @@ def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iter
 
 
 def _list_volume_events(snapshot: ClusterSnapshot, pod: Pod) -> list[KubeEvent]:
-    """The recent events since a pod's last progress, newest first. Timeouts are last, because the kubelet reports one after
-    any error of a driver."""
+    """Return a pod's recent events since it last made progress, newest first.
+
+    Plain timeouts are sorted last, because the kubelet reports one after every driver error.
+    """
     events = takewhile(lambda event: event.reason not in _MOUNTED, list_recent_events(snapshot, pod, "Pod"))
     return sorted(events, key=lambda event: is_bare_timeout(event.message))
 
 
 def report_volume_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report MOUNT-FAIL and POD-ATTACH from recent events about pods that wait for their containers."""
+    """Report MOUNT-FAIL and POD-ATTACH for pending pods with recent volume errors."""
     for pod in snapshot.of("Pod"):
         if pod.phase == "Pending" and not pod.is_being_deleted and (finding := _report_volume_error(snapshot, pod)):
             yield finding
@@ -161,21 +172,21 @@ def report_volume_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
 
 def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> Finding | None:
     waited = age(snapshot, pod.condition("PodScheduled").changed_at)
-    if waited < RACE or pod.condition("PodReadyToStartContainers").is_true:
+    if waited < _VOLUME_GRACE_SECONDS or pod.condition("PodReadyToStartContainers").is_true:
         return None
     for event in _list_volume_events(snapshot, pod):
         message = event.message
         volume = f"A volume for pod {pod.name}"
         if event.reason == "FailedAttachVolume":
             return report_message("attach", snapshot, pod, message, f"{volume} cannot be attached to its node")
-        is_temporary = waited < PATIENCE and _RACE.search(message)
-        if event.reason == "FailedMount" and not is_temporary and not _MISSING.search(message):  # that is POD-MOUNT
+        is_transient = waited < _TRANSIENT_GRACE_SECONDS and _TRANSIENT_ERROR.search(message)
+        if event.reason == "FailedMount" and not is_transient and not _MISSING.search(message):  # reported as POD-MOUNT
             return report_message("mount", snapshot, pod, message, f"{volume} cannot be mounted")
     return None
 
 
 def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report PVC-MISSING if the scheduler names a claim that does not exist."""
+    """Report PVC-MISSING if a pod cannot be scheduled because its claim does not exist."""
     for pod in snapshot.of("Pod"):
         scheduled = pod.condition("PodScheduled")
         match = MISSING_CLAIM.search(scheduled.message) if scheduled.is_false else None
@@ -186,10 +197,10 @@ def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
         waits = may_come(pending, "PersistentVolumeClaim", match["name"], pod.namespace)
         remedy = "Restore the claim's data from a backup, then deploy again."
         command = kubectl(pod.namespace, "get pvc")
-        if _belongs_to_its_set(snapshot, pod, match["name"]):
+        if _is_stateful_set_claim(snapshot, pod, match["name"]):
             remedy = (
                 "If a backup contains the claim's data, restore the data first (bevel-tui restore). Then delete the pod: its StatefulSet creates an "
-                "empty claim together with the next pod."
+                "empty claim along with the replacement pod."
             )
             command = kubectl(pod.namespace, f"delete pod {pod.name}")
         yield locate(snapshot, "Pod", pod).report(
@@ -203,14 +214,14 @@ def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
         )
 
 
-def _belongs_to_its_set(snapshot: ClusterSnapshot, pod: Pod, claim: str) -> bool:
-    """Whether the claim belongs to the pod's StatefulSet, which only creates it together with the pod."""
+def _is_stateful_set_claim(snapshot: ClusterSnapshot, pod: Pod, claim: str) -> bool:
+    """Return whether a claim comes from a template in the pod's StatefulSet, which creates it only along with the pod."""
     owner = snapshot.find("StatefulSet", pod.namespace, pod.owner.name) if pod.owner.kind == "StatefulSet" else None
     return owner is not None and any(f"{template.name}-{pod.name}" == claim for template in owner.claim_templates)
 
 
 def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report FailedMount events about a missing Secret or ConfigMap."""
+    """Report POD-MOUNT for pods that are waiting to mount a missing Secret or ConfigMap."""
     for pod in snapshot.of("Pod"):
         if pod.has_ended or not _is_being_created(pod):
             continue
@@ -236,7 +247,7 @@ def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -
 
 
 def _find_missing_sources(snapshot: ClusterSnapshot, pod: Pod) -> dict[tuple[str, str], str]:
-    """The last message about each mounted object that is still missing, by its kind and name."""
+    """Return the latest FailedMount message for each object that is still missing, keyed by ``(kind, name)``."""
     messages = {}
     for event in events_about(snapshot, pod, "Pod"):
         match = _MISSING.search(event.message) if event.reason == "FailedMount" else None

@@ -1,4 +1,4 @@
-"""Rules MON-*: a Prometheus that does not find the ledger's nodes."""
+"""Rules for Prometheus instances that do not discover the ledger's nodes (MON-*)."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeObject, matches_selector
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: by kind: the beginning of the names of a Prometheus' selectors, and what an organization lacks if it is not selected
+#: for each kind: the prefix of its selector fields in a Prometheus, and the consequence if it is not selected
 _SELECTED_KINDS = {
     "ServiceMonitor": ("serviceMonitor", "there are no metrics or alerts for this organization"),
     "PrometheusRule": ("rule", "this organization has metrics but no alerts"),
@@ -18,7 +18,10 @@ _SELECTED_KINDS = {
 
 
 def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report MON-SELECTOR once for an organization whose ServiceMonitor or PrometheusRule no Prometheus of the cluster selects."""
+    """Report MON-SELECTOR if no Prometheus in the cluster selects an organization's ServiceMonitor or PrometheusRule.
+
+    Each organization is reported only once.
+    """
     servers = snapshot.of("Prometheus")
     if not servers or not snapshot.knows("Prometheus"):
         return
@@ -40,7 +43,7 @@ def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> I
 
 
 def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report MON-MISSING for a release that was installed before the cluster had the Prometheus operator."""
+    """Report MON-MISSING for a monitoring release that was installed before the Prometheus operator."""
     if not snapshot.of("Prometheus") or not snapshot.knows("ServiceMonitor"):
         return
     monitored = {monitor.namespace for monitor in snapshot.of("ServiceMonitor") if monitor.name == NAME}
@@ -48,24 +51,26 @@ def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iter
         if release.name == RELEASE and release.status == "deployed" and release.namespace not in monitored:
             yield ClusterItem(snapshot.cluster, "Release", release.namespace, RELEASE).report(
                 "MON-MISSING",
-                "The cluster has the Prometheus operator, but this release has no ServiceMonitor. The release was installed before the "
-                "operator.",
+                "This release has no ServiceMonitor, because it was installed before the cluster's Prometheus operator.",
                 f"Uninstall release {RELEASE} with Helm (it holds no data). Then deploy the preset again.",
                 command=f"helm --kube-context CONTEXT -n {release.namespace} status {RELEASE}",
             )
 
 
 def _is_selected(snapshot: ClusterSnapshot, server: KubeObject, monitor: KubeObject, prefix: str) -> bool:
-    """Whether a Prometheus selects a ServiceMonitor or rule. Without a selector it selects none, and with an empty one all."""
+    """Return whether a Prometheus selects a ServiceMonitor or PrometheusRule.
+
+    A missing selector matches nothing, and an empty selector matches everything.
+    """
     spec = server.spec
-    where = spec.get(f"{prefix}NamespaceSelector")
-    if where is None:
-        in_reach = server.namespace == monitor.namespace
+    namespace_selector = spec.get(f"{prefix}NamespaceSelector")
+    if namespace_selector is None:
+        is_namespace_selected = server.namespace == monitor.namespace
     else:
         space = snapshot.find("Namespace", None, str(monitor.namespace))
-        in_reach = space is None or matches_selector(where, space.labels)
+        is_namespace_selected = space is None or matches_selector(namespace_selector, space.labels)
     selector = spec.get(f"{prefix}Selector")
-    return in_reach and selector is not None and matches_selector(selector, monitor.labels)
+    return is_namespace_selected and selector is not None and matches_selector(selector, monitor.labels)
 
 
 def _describe_selector(server: KubeObject, prefix: str) -> str:

@@ -1,5 +1,8 @@
-"""Rules NET-POLICY and NET-EGRESS: network policies that isolate a component of the ledger. All policies that select
-a pod are combined, and a connection is allowed if one of them allows it [Kubernetes: Network Policies]."""
+"""Rules for network policies that isolate a ledger component (NET-POLICY and NET-EGRESS).
+
+Policies are additive: a connection is allowed if any policy that selects the pod allows it [Kubernetes: Network
+Policies].
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ _PEER_PORT_NAMES = ("rlpx", "pc-p2p", "p2p")
 
 
 def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report pods behind Services that accept no connections."""
+    """Report NET-POLICY for policies that block all incoming connections to pods behind a Service."""
     isolated: dict[tuple[str | None, str], tuple[KubeObject, list[str]]] = {}
     has_closed_policy = not all(policy.spec.flag("ingress") for policy in snapshot.of("NetworkPolicy"))
     for pod in snapshot.of("Pod") if has_closed_policy else ():
@@ -26,15 +29,15 @@ def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
         if policy:
             isolated.setdefault((policy.namespace, policy.name), (policy, []))[1].append(pod.name)
     for policy, pods in isolated.values():
-        cause = f"NetworkPolicy {policy.name} isolates {abbreviate(pods, 4)}: it allows no connections to them."
+        cause = f"NetworkPolicy {policy.name} blocks all incoming connections to {abbreviate(pods, 4)}."
         if any("orderer" in name for name in pods):
             cause += " The ordering service can elect a leader only if more than half of the orderers can connect."
         yield locate(snapshot, "NetworkPolicy", policy).report(
             "NET-POLICY",
             cause,
-            "Ask the policy's owner to add the ledger's ports to it, or to delete it.",
+            "Ask the policy's owner to allow the ledger's ports or delete the policy.",
             command=kubectl(policy.namespace, f"describe networkpolicy {policy.name}"),
-            evidence=(f"made {policy.meta.text('creationTimestamp')}",),
+            evidence=(f"created {policy.meta.text('creationTimestamp')}",),
         )
 
 
@@ -46,7 +49,7 @@ def _find_isolating_policy(snapshot: ClusterSnapshot, pod: Pod) -> KubeObject | 
 
 
 def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report NET-EGRESS for policies that block DNS queries of their pods."""
+    """Report NET-EGRESS for policies that block DNS queries from the pods they select."""
     for policy in snapshot.of("NetworkPolicy"):
         if not _restricts_egress(policy) or _allows_dns(policy):
             continue
@@ -58,19 +61,19 @@ def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
             f"NetworkPolicy {policy.name} blocks DNS for the pods that it selects.",
             "Allow port 53 and the ledger's ports in the policy.",
             command=kubectl(policy.namespace, f"patch networkpolicy {policy.name} --type=json -p '{patch}'"),
-            evidence=(f"made {policy.meta.text('creationTimestamp')}",),
+            evidence=(f"created {policy.meta.text('creationTimestamp')}",),
         )
 
 
 def list_policies_blocking_dns(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[str]:
-    """The policies that together block a pod's DNS queries. Empty if one of them allows them."""
+    """Yield the names of the policies that block a pod's DNS queries, or nothing if any policy allows DNS."""
     policies = _list_policies(snapshot, pod, _restricts_egress)
     if not any(map(_allows_dns, policies)):
         yield from (policy.name for policy in policies)
 
 
 def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, service: KubeService) -> Finding | None:
-    """Report NET-POLICY if the ready pods of a Service accept no connections from the gateway's namespace."""
+    """Report NET-POLICY if policies block connections from the gateway's namespace to all of a Service's ready pods."""
     source = snapshot.find("Namespace", None, gateway_namespace) or KubeObject()
     source_labels = {NAMESPACE_LABEL: gateway_namespace, **source.labels}
     pods = [pod for pod in find_service_pods(snapshot, service) if pod.is_ready]
@@ -88,7 +91,7 @@ def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, se
 
 
 def report_closed_peer_port(snapshot: ClusterSnapshot, service: KubeService) -> Finding | None:
-    """Report NET-POLICY if the policies for the pods of a node's Service allow connections, but none to its p2p port."""
+    """Report NET-POLICY if the policies for a node's pods allow some connections, but none to its p2p port."""
     peer_ports = [port.value("targetPort") or port.value("port") for port in service.ports if _is_peer_port(port)]
     for pod in find_service_pods(snapshot, service):
         policies = _list_policies(snapshot, pod, _restricts_ingress)
@@ -96,7 +99,7 @@ def report_closed_peer_port(snapshot: ClusterSnapshot, service: KubeService) -> 
             return locate(snapshot, "NetworkPolicy", policies[0]).report(
                 "NET-POLICY",
                 f"The network policies for pod {pod.name} ({', '.join(policy.name for policy in policies)}) "
-                f"allow no connections to its p2p port {peer_ports[0]}.",
+                f"do not allow connections to its p2p port {peer_ports[0]}.",
                 f"Allow port {peer_ports[0]} in one of these policies.",
                 command=kubectl(pod.namespace, "describe networkpolicies"),
             )
@@ -113,7 +116,10 @@ def _allows_only_other_ports(policies: list[KubeObject], ports: list[int | str])
 
 
 def _may_allow_port(rule: JsonView, target: int | str) -> bool:
-    """Whether an ingress rule may include a port. A name and a number cannot be compared, so they may be the same port."""
+    """Return whether an ingress rule might allow a port.
+
+    A named port cannot be compared with a port number, so it counts as a possible match.
+    """
     for entry in rule.parts("ports"):
         first = entry.get("port")
         if not isinstance(first, int) or not isinstance(target, int):
@@ -124,14 +130,16 @@ def _may_allow_port(rule: JsonView, target: int | str) -> bool:
 
 
 def _list_policies(snapshot: ClusterSnapshot, pod: Pod, restricts: Callable[[KubeObject], bool]) -> list[KubeObject]:
-    """The policies that select a pod, and restrict one direction of its connections."""
+    """Return the policies that select a pod and restrict its traffic in the direction that `restricts` checks."""
     policies = (one for one in snapshot.of("NetworkPolicy") if one.namespace == pod.namespace and restricts(one))
     return [policy for policy in policies if matches_selector(policy.spec.part("podSelector"), pod.labels)]
 
 
 def _accepts_namespace(policy: KubeObject, source: str, source_labels: Mapping[str, str]) -> bool:
-    """Whether a policy may accept connections from pods of a namespace. Rules for addresses count, because the gateway's
-    address is not known."""
+    """Return whether a policy might allow connections from pods in the `source` namespace.
+
+    Any ``ipBlock`` rule counts as a match, because the gateway's IP address is unknown.
+    """
     for rule in policy.spec.parts("ingress"):
         peers = rule.parts("from")
         if not peers or source == policy.namespace:
@@ -149,12 +157,14 @@ def _restricts_egress(policy: KubeObject) -> bool:
 
 
 def _allows_dns(policy: KubeObject) -> bool:
-    """Whether a policy allows DNS queries, as far as its rules show. Rules for pods of the same namespace or for
-    other ports do not."""
+    """Return whether a policy's egress rules appear to allow DNS queries.
+
+    Rules that only cover pods in the same namespace, or only other ports, do not count.
+    """
     for rule in policy.spec.parts("egress"):
         ports = [port.value("port") for port in rule.parts("ports")]
-        inside = rule.value("to") and all(set(peer) == {"podSelector"} for peer in rule.value("to"))
-        if not inside and (not ports or {53, "53", "dns", "dns-tcp", 5353, 8053} & set(ports)):
+        is_same_namespace_only = rule.value("to") and all(set(peer) == {"podSelector"} for peer in rule.value("to"))
+        if not is_same_namespace_only and (not ports or {53, "53", "dns", "dns-tcp", 5353, 8053} & set(ports)):
             return True
     return False
 

@@ -1,4 +1,4 @@
-"""Rules DNS-*, NET-*, TLS-SERVED, SVC-PORT and LEDGER-*: results of reachability checks, and data from the ledgers."""
+"""Rules based on reachability checks and data from the ledgers: DNS-*, NET-*, TLS-SERVED, SVC-PORT and LEDGER-*."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 
-#: code by a check's id; `lb-address` is missing, because a rule for the Service reports it
-_CODES = {
+#: finding codes by check ID. `lb-address` is omitted, because a Service rule reports that problem
+_CODE_BY_CHECK = {
     "port-on-service": "SVC-PORT",
     "dns-zone": "DNS-ZONE",
     "external-dns": "DNS-EXTERNAL",
@@ -46,51 +46,57 @@ _CODES = {
     "tls-handshake": "TLS-SERVED",
     **dict.fromkeys(("protocol", "route-object", "ledger-peers", "ledger-grows"), "NET-ANSWER"),
 }
-#: code by the error code of checks that query a node's ledger
-_LEDGER = {"ledger-no-peers": "LEDGER-PEERS", "ledger-halted": "LEDGER-HEIGHT"}
-#: code by the error code of checks that find more than a missing name
-_NAMES = {
+#: finding codes by error code, for checks that query a node's ledger
+_LEDGER_CODES = {"ledger-no-peers": "LEDGER-PEERS", "ledger-halted": "LEDGER-HEIGHT"}
+#: finding codes by error code, for DNS problems that are more specific than a missing record
+_DNS_CODES = {
     **dict.fromkeys(("external-dns-not-owner", "external-dns-unowned"), "DNS-OWNER"),
     **dict.fromkeys(("dns-secondary-behind", "dns-servers-disagree", "dns-split-horizon"), "DNS-SPLIT"),
     **dict.fromkeys(("dns-rebind-protection", "dns-resolver-fails"), "DNS-SPLIT"),
     **dict.fromkeys(("dns-gateway-moved", "dns-address-blocked"), "DNS-WRONG"),
     **dict.fromkeys(("dns-dnssec-bogus", "dns-lame-delegation", "dns-not-delegated", "dns-servfail"), "DNS-ZONE"),
 }
-#: code of all other failures, by the category of the check
-_CATEGORIES = {
+#: finding codes for all other failures, by check category
+_CODE_BY_CATEGORY = {
     "ledger": "LEDGER-CHECK",
     "dns": "DNS-RECORD",
     "connection": "NET-CLOSED",
     "tls": "TLS-SERVED",
     "clusters": "NET-CLOSED",
 }
-#: code by the error code of checks for routes and their objects; all other errors of routes are GW-ROUTE
-_ROUTES = {
+#: finding codes by error code, for checks of routes and their objects. Any other route error is GW-ROUTE
+_ROUTE_CODES = {
     "route-no-secret": "TLS-MISSING",
     "route-wrong-name": "TLS-NAMES",
     "route-expired": "TLS-EXPIRED",
     "route-stale-certificate": "TLS-SERVED",
     "route-nobody-ready": "SVC-NOEP",
 }
-#: errors of routes that exist but differ from their release
-_CHANGED = frozenset({"route-class", "route-passthrough", "route-elsewhere", "route-no-upgrade"})
-#: checks whose problems other rules report with more data: access to clusters, objects, and the comparison of genesis
-#: blocks
-_ELSEWHERE = {"cluster-api", "last-run", "lb-address", "ledger-agrees", "ledger-works", "ledger-organizations"}
-#: error codes whose problems other rules find in the clusters' objects: a missing external-dns, and a shared owner id
-_SEEN_ELSEWHERE = {"external-dns-absent", "external-dns-owner-shared"}
-#: error codes of problems that do not end when the deployment goes on
-_LASTING = frozenset({"external-dns-error", "external-dns-credentials"})
-#: codes of ledgers that have stopped, although their nodes run
-_STOPPED = frozenset({"LEDGER-HEIGHT", "LEDGER-PEERS"})
-#: seconds without a block after which a chain that creates blocks constantly counts as stopped
-_STILL = 120.0
+#: error codes for routes that exist but differ from their release
+_CHANGED_ROUTE_ERRORS = frozenset({"route-class", "route-passthrough", "route-elsewhere", "route-no-upgrade"})
+#: checks whose problems other rules report in more detail: cluster access, objects, and genesis block comparison
+_CHECKS_WITH_OWN_RULES = {
+    "cluster-api",
+    "last-run",
+    "lb-address",
+    "ledger-agrees",
+    "ledger-works",
+    "ledger-organizations",
+}
+#: error codes for problems that other rules detect from cluster objects: a missing external-dns and a shared owner ID
+_ERRORS_WITH_OWN_RULES = {"external-dns-absent", "external-dns-owner-shared"}
+#: error codes for problems that do not resolve as the deployment progresses
+_PERSISTENT_ERRORS = frozenset({"external-dns-error", "external-dns-credentials"})
+#: finding codes for a ledger that has stalled even though its nodes are running
+_STALLED_CODES = frozenset({"LEDGER-HEIGHT", "LEDGER-PEERS"})
+#: how long a chain that produces blocks continuously can go without one before it counts as stalled
+_STALLED_AFTER_SECONDS = 120.0
 #: Besu: consensus/common/bft/RoundTimer
 _LATE_ROUND = LazyRegex(r"Moved to round \d+ which will expire in \d{3,} seconds")
 _CONSENSUS = LazyRegex(r"(?i)round|view.?change|election|leader|primary|quorum|validator|\b0 peers")
 #: Besu: KeyPairUtil
 _NEW_KEY = LazyRegex(r"(?i)\bgenerated (?:a )?new .{0,30}\bkey\b")
-#: a gateway answers with 502 or 503 if no pod is ready
+#: unlike 502 or 503, which a gateway returns if no pod is ready
 _GATEWAY_TIMEOUT = 504
 _CHECK_BACKEND = (
     "Send the request directly to the pod (kubectl port-forward). "
@@ -98,25 +104,25 @@ _CHECK_BACKEND = (
     "If it is fast, check network policies and firewalls between the gateway and the pod."
 )
 _RESET_ROUNDS = (
-    "Only if you know that the validators had lost their quorum and are healthy again, restart them at the same time, "
+    "If you are sure that the validators lost their quorum and are healthy again, restart them all at once, "
     "because each failed round has doubled their timeouts."
 )
-#: maximum number of failures that are quoted of a log without warnings
-_FAILURES = 3
+#: maximum number of failure messages to quote from a log that has no warnings
+_MAX_QUOTED_FAILURES = 3
 
 
 def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report each object once for which checks have failed. Skipped checks are ignored, because their cause is among
-    the failed ones.
+    """Report one finding for each object with failed checks.
 
-    Names below one domain mostly share a wildcard record, so its problem is reported once. Unanswered checks are
-    ignored in clusters whose networks are not deployed yet.
+    Skipped checks are ignored, because a failed check already explains them. Hostnames in the same domain usually share
+    a wildcard record, so a DNS problem is reported once per domain. In clusters whose networks are not deployed yet,
+    only failures that a deployment would not resolve are reported.
     """
     waiting = _list_waiting_clusters(snapshot)
     results_by_subject: dict[tuple[str, ClusterItem], list[CheckResult]] = {}
     for result in snapshot.checks:
         code = choose_finding_code(result)
-        if code is not None and (result.cluster not in waiting or result.code in _LASTING):
+        if code is not None and (result.cluster not in waiting or result.code in _PERSISTENT_ERRORS):
             results_by_subject.setdefault((code, _locate_check(snapshot, result, code)), []).append(result)
     failing_clusters = {subject.cluster for _, subject in results_by_subject}
     blocked_hosts = {cluster: _report_blocked_hosts(snapshot, cluster) for cluster in failing_clusters}
@@ -130,7 +136,7 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
-    """The clusters in which no network is deployed yet."""
+    """Return the names of the clusters in which no network has been deployed yet."""
     deployed = [network for network in snapshot.networks if may_be_deployed(snapshot, network)]
     in_use = {endpoint.cluster for network in deployed for endpoint in network.endpoints}
     return {endpoint.cluster for network in snapshot.networks for endpoint in network.endpoints} - in_use
@@ -142,7 +148,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
     cause = _describe_failure(first, subject, len(names))
     more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
     remedy = first.remedy or NO_REMEDY + " Check the logs of the components involved."
-    last_lines = _read_last_lines(snapshot, subject) if code in _STOPPED else ()
+    last_lines = _read_last_lines(snapshot, subject) if code in _STALLED_CODES else ()
     if last_lines:
         sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
         cause = f"{cause} {sentence}"
@@ -169,25 +175,25 @@ def _describe_failure(result: CheckResult, subject: ClusterItem, name_count: int
 
 
 def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) -> Finding:
-    """Add what the cluster's objects and the other checks say about a failed check."""
+    """Refine the finding for a failed check, using the cluster's objects and the results of other checks."""
     if result.code == "protocol-backend" and finding.facts.http_status == _GATEWAY_TIMEOUT:
         return replace_remedy(extend_cause(finding, "The gateway timed out."), _CHECK_BACKEND)
     if finding.code == "DNS-RECORD" and (filters := _read_record_filters(snapshot, finding.cluster)):
-        remedy = "Check whether these options keep external-dns from creating the record, and remove them if so."
-        finding = extend_cause(finding, f"external-dns runs with {filters}.")
+        remedy = "If these options prevent external-dns from creating the record, remove them."
+        finding = extend_cause(finding, f"external-dns is running with {filters}.")
         return replace_remedy(finding, f"{remedy} Otherwise: {finding.remedy}")
-    if result.code in _CHANGED and (restoration := _restore_route(snapshot, result)):
+    if result.code in _CHANGED_ROUTE_ERRORS and (restoration := _advise_on_changed_route(snapshot, result)):
         return replace_remedy(finding, *restoration)
     if finding.code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, result):
-        finding = extend_cause(finding, "Other addresses behind the gateway respond.")
+        finding = extend_cause(finding, "Other hosts behind the gateway are responding.")
         return replace_remedy(finding, _CHECK_BACKEND, kubectl(None, "get pods -A -o wide"))
-    if result.code == "tls-timeout":  # the certificate is the first large packet of a connection
+    if result.code == "tls-timeout":  # the certificate is the first large packet in a connection
         return replace_remedy(finding, f"{CHECK_MTU} {finding.remedy}")
     return finding
 
 
 def _list_expired_secrets(snapshot: Snapshot, result: CheckResult) -> Iterator[str]:
-    """The objects with the expired certificate that a check was served."""
+    """Yield the keys of the objects that hold the expired certificate that a check received."""
     cluster = snapshot.cluster(result.cluster)
     host = split_target(result.target)[0]
     for one in cluster.certificates if cluster is not None and result.code == "tls-expired" else ():
@@ -196,9 +202,10 @@ def _list_expired_secrets(snapshot: Snapshot, result: CheckResult) -> Iterator[s
 
 
 def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> bool:
-    """Whether a check that began `seconds_ago` found no answer from a component that has started since.
+    """Return whether a check failed only because the component was not up yet, and has started since.
 
-    False in the first seconds after the start, when the diagnosis treats the failure as part of a rollout.
+    The check started `seconds_ago` seconds ago. Return False during the first few seconds after the component starts,
+    when the diagnosis still treats the failure as part of a rollout.
     """
     code = choose_finding_code(result)
     if code not in ANSWERS:
@@ -208,13 +215,16 @@ def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> 
 
 
 def _has_passed_elsewhere(snapshot: Snapshot, failure: CheckResult) -> bool:
-    """Whether the same check has passed for another host at the same port of the gateway."""
+    """Return whether the same check passed for another host on the same gateway port."""
     passed = {(one.id, one.cluster, split_target(one.target)[1]) for one in snapshot.checks if one.status == "ok"}
     return (failure.id, failure.cluster, split_target(failure.target)[1]) in passed
 
 
 def _read_record_filters(snapshot: Snapshot, cluster_name: str) -> str:
-    """The arguments with which the external-dns of a cluster ignores objects. Empty if it was not searched."""
+    """Return the arguments that make a cluster's external-dns ignore objects.
+
+    Return an empty string if the snapshot did not look for external-dns.
+    """
     cluster = snapshot.cluster(cluster_name)
     if cluster is None:
         return ""
@@ -226,9 +236,9 @@ def _read_record_filters(snapshot: Snapshot, cluster_name: str) -> str:
 
 
 def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted: bool) -> tuple[str, str]:
-    """A sentence about the log of a node whose ledger has stopped, and the remedy that follows from it."""
-    # Besu reports why it refuses a block at the level INFO, and the consequences after it
-    failures = list(filter(is_failure, lines))[:_FAILURES]
+    """Return a sentence that summarizes the log of a node with a stalled ledger, and the matching remedy."""
+    # Besu logs its reason for rejecting a block at INFO level, followed by the consequences
+    failures = list(filter(is_failure, lines))[:_MAX_QUOTED_FAILURES]
     if failures:
         failure = "; ".join(failures)
         remedy = find_remedy(failures[0])
@@ -237,17 +247,17 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
         return f"The node reports: {failure}", remedy or UNKNOWN
     new_key = next(filter(_NEW_KEY.search, lines), None)
     if new_key:
-        return f"The node did not find its key at startup: {new_key}", KEEP_IDENTITY
+        return f"The node could not find its key at startup: {new_key}", KEEP_IDENTITY
     late_round = next(filter(_LATE_ROUND.search, lines), None)
     if late_round:
         return f"The node reports: {late_round}", f"{check_remedy} {_RESET_ROUNDS}"
-    # a node that lacks votes keeps trying to reach a consensus
+    # a node that is missing votes keeps logging consensus attempts
     is_other_wait = is_halted and not any(map(_CONSENSUS.search, lines))
     return f"The node's log ends with: {'; '.join(lines[-3:])}", UNKNOWN if is_other_wait else check_remedy
 
 
 def _read_last_lines(snapshot: Snapshot, node: ClusterItem) -> tuple[str, ...]:
-    """The last lines in the logs of a ledger node, if it has reported no error."""
+    """Return the last lines of a ledger node's log, provided that the log has no warnings or errors."""
     for lines in _list_node_logs(snapshot, node):
         if lines and not any(map(is_complaint, lines)):
             return tuple(quote(extract_message(line)) for line in lines)
@@ -255,7 +265,11 @@ def _read_last_lines(snapshot: Snapshot, node: ClusterItem) -> tuple[str, ...]:
 
 
 def _list_node_logs(snapshot: Snapshot, node: ClusterItem) -> Iterator[tuple[str, ...]]:
-    """Yield the collected lines of a ledger node. Its container is named after it; without such a name, all containers count."""
+    """Yield the collected logs of a ledger node.
+
+    The node's container is normally named after the node. If there is no such container, yield the logs of all
+    containers.
+    """
     for cluster, service in list_node_services(snapshot, node):
         for pod in find_service_pods(cluster, service):
             names = [status.name for status in pod.all_statuses]
@@ -266,8 +280,10 @@ def _list_node_logs(snapshot: Snapshot, node: ClusterItem) -> Iterator[tuple[str
 def _report_blocking_policies(
     snapshot: Snapshot, failure: Finding, policies_by_host: dict[str, Finding]
 ) -> Iterator[Finding]:
-    """Report the policies that explain a failed check of a ledger node or host. Without such a failure they may be harmless,
-    because not all network plugins enforce them."""
+    """Report the network policies that explain a failed check of a ledger node or host.
+
+    A policy may be harmless as long as no check fails, because not all network plugins enforce policies.
+    """
     if failure.code == "LEDGER-PEERS":
         for cluster, service in list_node_services(snapshot, locate_finding(failure)):
             finding = report_closed_peer_port(cluster, service)
@@ -278,8 +294,10 @@ def _report_blocking_policies(
 
 
 def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Finding]:
-    """The policies that keep a cluster's gateway from the components, by their hosts. Empty if one of these hosts answers,
-    because the network plugin does not enforce the policies then."""
+    """Return findings for the policies that block a cluster's gateway from its backends, keyed by host.
+
+    The result is empty if any of those hosts responds, because the network plugin is then not enforcing the policies.
+    """
     cluster = snapshot.cluster(cluster_name)
     if cluster is None:
         return {}
@@ -296,14 +314,14 @@ def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Fi
 
 
 def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
-    """Yield LEDGER-BEHIND for each node that a check found behind the others, even if it is only catching up."""
+    """Yield LEDGER-BEHIND for each node that a check found to be behind the others, even if it is just catching up."""
     for result in snapshot.checks:
         if (result.code, result.status) == ("ledger-behind", "warning"):
             yield _report_results(snapshot, "LEDGER-BEHIND", _locate_check(snapshot, result, "LEDGER-BEHIND"), [result])
 
 
 def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report the nodes that are behind and whose logs have warnings or errors, unless `Health` names their link."""
+    """Report lagging nodes whose logs contain warnings or errors, unless `Health` already has a broken link for them."""
     links = [link for network in snapshot.networks for link in judge_health(snapshot, network).broken_links]
     for finding in find_lagging_nodes(snapshot):
         if any((link.state.cluster, link.state.node.release) == (finding.cluster, finding.name) for link in links):
@@ -314,12 +332,14 @@ def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def _list_blames(subject: ClusterItem) -> tuple[str, ...]:
-    """The object itself as the blamed one, so that `rollouts` can determine whether it is being replaced."""
+    """Return the key of a host or Service for its finding's `blames`, so that `rollouts` can check for a rollout."""
     return (subject.key,) if subject.kind in {"Host", "Service"} else ()
 
 
-def _restore_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] | None:
-    """The remedy and command that restore the route of a checked address. Helm applies the release's revision again."""
+def _advise_on_changed_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] | None:
+    """Return the remedy and command that restore a checked address's route by reapplying its release's current
+    revision.
+    """
     host, port = split_target(result.target)
     cluster = snapshot.cluster(result.cluster)
     if cluster is None:
@@ -333,24 +353,26 @@ def _restore_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] |
 
 
 def choose_finding_code(result: CheckResult) -> str | None:
-    """The code of the finding for a check. None if the check has passed, or if another rule reports its problem."""
+    """Return the finding code for a check result, or None if the check passed or another rule reports its problem."""
     code = result.code or ""
-    is_reported_elsewhere = result.id in _ELSEWHERE or code in _SEEN_ELSEWHERE or result.category == "exposure"
+    is_reported_elsewhere = (
+        result.id in _CHECKS_WITH_OWN_RULES or code in _ERRORS_WITH_OWN_RULES or result.category == "exposure"
+    )
     if is_reported_elsewhere or result.status not in {"failed", "warning"}:
         return None
     if (result.category, result.status) == ("objects", "failed") and code != "route-missing":
-        return _ROUTES.get(code, "GW-ROUTE")
-    if code in _NAMES:
-        return _NAMES[code]
+        return _ROUTE_CODES.get(code, "GW-ROUTE")
+    if code in _DNS_CODES:
+        return _DNS_CODES[code]
     if result.status == "warning":
         return "DNS-STALE" if result.id == "dns-resolves" else None
-    return _LEDGER.get(code) or _CODES.get(result.id) or _CATEGORIES.get(result.category)
+    return _LEDGER_CODES.get(code) or _CODE_BY_CHECK.get(result.id) or _CODE_BY_CATEGORY.get(result.category)
 
 
 def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> ClusterItem:
-    """The object for a check's finding."""
+    """Return the item that the finding for a check result should be about."""
     place = partial(ClusterItem, result.cluster)
-    (host, port) = split_target(result.target)
+    host, port = split_target(result.target)
     endpoints = snapshot.list_endpoints(result.cluster)
     if code == "SVC-PORT" and (gateway := next((e.gateway for e in endpoints if e.gateway), "")):
         return place("Service", *gateway.split("/", 1))
@@ -370,7 +392,7 @@ def _find_domain(snapshot: Snapshot, cluster: str, host: str) -> str | None:
 
 
 def _name_address(address: str, port: int | None, endpoints: Iterable[PlannedEndpoint]) -> str:
-    """The host of the only endpoint at this port, or else the address itself."""
+    """Return a label for an IP address: the hostname of the only endpoint on that port, or else the address itself."""
     hosts = {endpoint.host for endpoint in endpoints if endpoint.host == address or endpoint.port == port}
     if address in hosts or len(hosts) != 1:
         return address if port is None else f"{address}:{port}"
@@ -378,10 +400,13 @@ def _name_address(address: str, port: int | None, endpoints: Iterable[PlannedEnd
 
 
 def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report LEDGER-* from the heights and peers that the checks have stored. They also exist for nodes without metrics."""
+    """Report LEDGER-* findings from the block heights and peer counts that the checks recorded.
+
+    These values are available even for nodes that do not expose metrics.
+    """
     by_network: dict[str, list[LedgerFigures]] = {}
     for figures in snapshot.ledgers:
-        if not figures.channel:  # the checks compare the nodes of a channel
+        if not figures.channel:  # the checks themselves compare the nodes in a channel
             by_network.setdefault(figures.network, []).append(figures)
     for name, nodes in by_network.items():
         network = next((n for n in snapshot.networks if n.name == name), NetworkFacts(name))
@@ -392,15 +417,15 @@ def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
             yield from _report_lags(judge_channels(nodes)[""])
 
 
-def _locate_reading(node: LedgerFigures) -> ClusterItem:
+def _locate_ledger_node(node: LedgerFigures) -> ClusterItem:
     return ClusterItem(node.cluster, "Ledger", "", node.node)
 
 
 def _report_node(
     code: str, node: LedgerFigures, clause: str, remedy: str, evidence: Iterable[str], command: str | None = None
 ) -> Finding:
-    cause = f"Node {node.node} of {node.organization} {clause}."
-    return _locate_reading(node).report(code, cause, remedy, command=command, evidence=evidence)
+    cause = f"Node {node.organization}/{node.node} {clause}."
+    return _locate_ledger_node(node).report(code, cause, remedy, command=command, evidence=evidence)
 
 
 def _report_missing_peers(nodes: list[LedgerFigures]) -> Iterator[Finding]:
@@ -413,7 +438,10 @@ def _report_missing_peers(nodes: list[LedgerFigures]) -> Iterator[Finding]:
 
 
 def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[Finding]:
-    """If two groups have the same size, the founder's is correct. Its endpoint is the first in the plan."""
+    """Report LEDGER-GENESIS for nodes whose genesis block differs from the majority's.
+
+    In a tie, the founder's genesis block counts as correct. The founder's endpoint is the first in the plan.
+    """
     namespaces = {(one.cluster, one.release): one.service_namespace for one in network.endpoints}
     founder = next(iter(namespaces), None)
     nodes = sorted((node for node in nodes if node.genesis), key=lambda node: (node.cluster, node.node) != founder)
@@ -422,7 +450,7 @@ def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerFigures]) -> 
         clause = f"has a different genesis block from {usual[0].node}"
         namespace = namespaces.get((node.cluster, node.node))
         evidence = [f"{one.node}: {one.genesis}, latest block {one.height}" for one in (node, usual[0])]
-        # only names and ages, because a genesis may contain the keys of funded accounts
+        # list only names and ages, because a genesis may contain the keys of funded accounts
         command = kubectl(namespace, "get configmaps") if namespace else None
         yield _report_node("LEDGER-GENESIS", node, clause, TWO_LEDGERS, evidence, command)
 
@@ -431,12 +459,12 @@ def _report_halt(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[
     nodes = [node for node in nodes if node.height is not None]
     record = PLATFORMS.get(network.platform)
     pause = min((node.since for node in nodes), default=0.0)
-    if record is not None and record.steady_blocks and pause >= _STILL:
+    if record is not None and record.steady_blocks and pause >= _STALLED_AFTER_SECONDS:
         highest = max(nodes, key=lambda node: node.height or 0)
         cause = f"No block has been created for {pause:.0f} s: the latest block is {highest.height}."
         remedy = "Check the validators: more than two thirds of them must be running and connected to each other."
         evidence = [f"{node.node}: height {node.height}" for node in nodes[:5]]
-        yield _locate_reading(highest).report("LEDGER-HEIGHT", cause, remedy, evidence=evidence)
+        yield _locate_ledger_node(highest).report("LEDGER-HEIGHT", cause, remedy, evidence=evidence)
 
 
 def _report_lags(chain: ChannelHealth) -> Iterator[Finding]:

@@ -1,8 +1,8 @@
-"""Problems in the logs of running and ready ledger nodes that no field of the API shows: a missing leader, a full
-disk, or peers with other certificates or another genesis.
+"""Detect problems in the logs of ready ledger nodes that the Kubernetes API does not show.
 
-Only lines of the last minutes are read (`operations.watch.container_logs`), so that the problems are current. A problem is
-ignored if a later line shows that it has ended.
+Examples are a missing leader, a full disk, and peers with mismatched certificates or a different genesis block. Only
+the last few minutes of each log are read (see `operations.watch.container_logs`), so the problems are current. A
+problem is ignored if a later line shows that it has been resolved.
 """
 
 from __future__ import annotations
@@ -49,16 +49,17 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: substrate: client/informant/src/display.rs
 _FINAL = LazyRegex(r"best: #(?P<best>\d+) .*finali[sz]ed #(?P<final>\d+)")
-#: minimum number of blocks that are not finalized yet, and of blocks created between the two lines, for a finding
-_AHEAD = 20
-_MADE = 5
+#: thresholds for a finding: the number of unfinalized blocks, and the number of blocks produced between the two lines
+_MIN_UNFINALIZED_BLOCKS = 20
+_MIN_NEW_BLOCKS = 5
 
-#: times, addresses, hashes and large numbers. Status codes and small counts can decide whether a pattern matches
+#: timestamps, addresses, hashes and large numbers. Status codes and small counts are kept, because patterns can depend
+#: on them
 _VARYING = LazyRegex(r"\d[\da-f.:-]{3,}")
 
-#: age in seconds of the oldest lines that are read
+#: how many seconds of each log are read
 RECENT = 300
-#: controller-runtime's error for an object that its cache lacks, also inside a quoted text
+#: controller-runtime's error for an object that is missing from its cache, possibly inside a quoted string
 _NOT_FOUND = LazyRegex(r'\b(?P<kind>[A-Z]\w{1,60}) \\?"(?P<name>[\w.-]{1,253})\\?" not found')
 _SERVICE_LOOKUP = LazyRegex(
     r"dial tcp: lookup (?P<service>[\w-]+)\.(?P<namespace>[\w-]+)(?:\.svc\S*)?(?: on \S+)?: no such host"
@@ -66,17 +67,23 @@ _SERVICE_LOOKUP = LazyRegex(
 
 
 def select_known_lines(lines: Iterable[str], limit: int = 20) -> tuple[str, ...]:
-    """The last lines that match this table. Only these are kept from the log of a working component. For the progress
-    of a chain, the first and the last line are sufficient."""
+    """Select the log lines that are worth keeping from a healthy component.
+
+    These are the most recent lines that match the ``running_logs`` table, plus the first and last lines that show the
+    chain's progress.
+    """
     lines = tuple(map(shorten_line, lines))
     progress = [line for line in lines if _FINAL.search(line)]
-    return (*dict.fromkeys(progress[:1] + progress[-1:]), *_select_judged_lines(lines)[-limit:])
+    return (*dict.fromkeys(progress[:1] + progress[-1:]), *_select_matching_lines(lines)[-limit:])
 
 
-def _select_judged_lines(lines: Sequence[str]) -> list[str]:
-    """The lines with a known problem, and the last line that ends each problem. All successes would displace the problems."""
+def _select_matching_lines(lines: Sequence[str]) -> list[str]:
+    """Return the lines that show a known problem, plus the last line that shows recovery from each problem.
+
+    Keeping every success message would crowd out the problems.
+    """
     shapes = [_VARYING.sub("", line) for line in lines]
-    # a busy node repeats a few messages, so only the last line of each is searched
+    # a busy node repeats the same few messages, so search only the last occurrence of each
     last_numbers = sorted({shape: number for number, shape in enumerate(shapes)}.values())
     known_shapes = set()
     last_ends = {}
@@ -89,36 +96,39 @@ def _select_judged_lines(lines: Sequence[str]) -> list[str]:
 
 
 class _KnownLine(NamedTuple):
-    """A line that an entry of the table matches, with the log that contains it."""
+    """A log line that matches a table entry, along with the entry and the whole log."""
 
     entry: Entry
     line: str
     log: tuple[str, ...]
 
 
-#: the relevant lines of a container, and their known problem
-_ReadLog = tuple[tuple[str, ...], _KnownLine | None]
+#: a container's relevant log lines, and the known problem in them, if any
+_EvaluatedLog = tuple[tuple[str, ...], _KnownLine | None]
 
 
 def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report the known problems in the logs of pods that are ready, and of containers beside one that fails."""
+    """Report known problems in the logs of ready pods, and of running containers that share a pod with a failing one."""
     shared: dict[tuple[str, str | None], list[tuple[Pod, _KnownLine]]] = {}
     for pod, logs in _read_ready_pods(snapshot):
         for container, (_, known) in logs.items():
             if known and known.entry.is_shared:
                 shared.setdefault((known.entry.code, pod.namespace), []).append((pod, known))
             elif known:
-                yield _log_finding(snapshot, pod, known, f"Container {container} is running, but ")
+                yield _report_known_line(snapshot, pod, known, f"Container {container} is running, but ")
     for reports in shared.values():
-        yield _log_finding(snapshot, *reports[0], f"{', '.join(pod.name for pod, _ in reports[:4])}: ")
+        yield _report_known_line(snapshot, *reports[0], f"{', '.join(pod.name for pod, _ in reports[:4])}: ")
     for pod, container in _list_neighbours_of_failures(snapshot):
-        _, known = _judge_log(snapshot, read_log(snapshot, pod, container))
+        _, known = _evaluate_log(snapshot, read_log(snapshot, pod, container))
         if known and not known.entry.is_shared:
-            yield _log_finding(snapshot, pod, known, f"Container {container} is running, but ")
+            yield _report_known_line(snapshot, pod, known, f"Container {container} is running, but ")
 
 
 def _list_neighbours_of_failures(snapshot: ClusterSnapshot) -> Iterator[tuple[Pod, str]]:
-    """A container often crashes because of another one in its pod, such as its database."""
+    """Yield ``(pod, container)`` for each running container that shares a pod with a failing one.
+
+    A container often crashes because of another container in its pod, such as its database.
+    """
     for pod in snapshot.of("Pod") if snapshot.logs else ():
         failing = [status.name for status in pod.statuses if has_failed_last_run(status) and not status.is_ready]
         if failing and not pod.is_being_deleted:
@@ -126,37 +136,45 @@ def _list_neighbours_of_failures(snapshot: ClusterSnapshot) -> Iterator[tuple[Po
 
 
 def report_complaints(snapshot: ClusterSnapshot, past_lines: Container[tuple[str, str]]) -> Iterator[Finding]:
-    """Report POD-LOG for the unknown warnings and errors of ready pods, except `past_lines`. `diagnose` only uses it as a cause."""
+    """Report POD-LOG for unrecognized warnings and errors in the logs of ready pods, ignoring `past_lines`.
+
+    `diagnose` shows this finding only if it explains another problem.
+    """
     for pod, logs in _read_ready_pods(snapshot):
         complaints = {}
         for container, (log, known) in logs.items():
             new_lines = [line for line in log if (f"{pod.namespace}/{pod.name}", line) not in past_lines]
-            if not known and (lasting_complaints := _list_lasting_complaints(new_lines, snapshot.now)):
-                complaints[container] = lasting_complaints
+            if not known and (ongoing_problems := _list_ongoing_problems(new_lines, snapshot.now)):
+                complaints[container] = ongoing_problems
         if complaints:
-            yield _report_complaints(snapshot, pod, complaints)
+            yield _report_logged_problems(snapshot, pod, complaints)
 
 
 @cache_in_snapshot
-def _read_ready_pods(snapshot: ClusterSnapshot) -> list[tuple[Pod, dict[str, _ReadLog]]]:
+def _read_ready_pods(snapshot: ClusterSnapshot) -> list[tuple[Pod, dict[str, _EvaluatedLog]]]:
     pods = (pod for pod in snapshot.of("Pod") if snapshot.logs and pod.is_ready and not pod.is_being_deleted)
-    return [(pod, {name: _judge_log(snapshot, log) for name, log in read_logs(snapshot, pod).items()}) for pod in pods]
+    return [
+        (pod, {name: _evaluate_log(snapshot, log) for name, log in read_logs(snapshot, pod).items()}) for pod in pods
+    ]
 
 
-def _judge_log(snapshot: ClusterSnapshot, log: tuple[str, ...]) -> _ReadLog:
+def _evaluate_log(snapshot: ClusterSnapshot, log: tuple[str, ...]) -> _EvaluatedLog:
     lines = tuple(line for line in log if not _is_unrelated(snapshot, line))
     return lines, _find_known_line(lines)
 
 
-def _list_lasting_complaints(lines: list[str], now: float) -> list[str]:
-    """The complaints in a log. Warnings that have ended, entries of an access log, and connections that have failed only once, count
-    if there is nothing else. A complaint that was not repeated counts unless a repeated one is as grave."""
+def _list_ongoing_problems(lines: list[str], now: float) -> list[str]:
+    """Return the warnings and errors in a log that point to an ongoing problem.
+
+    Warnings that have stopped, access log entries and one-off connection failures are kept only if there is nothing
+    else. A line that occurred only once is kept only if it is more severe than all repeated lines.
+    """
     complaints = _drop_unless_all(list(filter(is_complaint, lines)), lambda line: is_ended_warning(line, now))
     complaints = _drop_unless_all(complaints, FAILED_REQUEST.search)
     repeated = [line for line in complaints if split_count(line)[1] > 1]
     complaints = _drop_unless_all(complaints, lambda line: line not in repeated and states_failed_connection(line))
-    gravest_level = min(map(read_level, repeated), default=CALM + 1)
-    return [line for line in complaints if line in repeated or read_level(line) < gravest_level]
+    most_severe_level = min(map(read_level, repeated), default=CALM + 1)
+    return [line for line in complaints if line in repeated or read_level(line) < most_severe_level]
 
 
 def _drop_unless_all(lines: list[str], is_minor: Callable[[str], object]) -> list[str]:
@@ -164,26 +182,27 @@ def _drop_unless_all(lines: list[str], is_minor: Callable[[str], object]) -> lis
 
 
 def _is_unrelated(snapshot: ClusterSnapshot, line: str) -> bool:
-    # gRPC keeps trying to connect, so a lookup that no longer fails has succeeded
+    # gRPC keeps retrying, so a lookup that has stopped failing must have succeeded
     has_recovered = "while dialing" in line and is_ended_warning(line, snapshot.now)
-    is_past = has_recovered or _is_early_lookup(snapshot, line) or _misses_newer_object(snapshot, line)
+    is_past = has_recovered or _is_early_lookup(snapshot, line) or _is_about_object_created_since(snapshot, line)
     return is_past or is_about_other_namespace(snapshot, line)
 
 
-def _misses_newer_object(snapshot: ClusterSnapshot, line: str) -> bool:
-    """Whether a line says that an object is missing, and an object of that kind and name was created afterwards."""
+def _is_about_object_created_since(snapshot: ClusterSnapshot, line: str) -> bool:
+    """Return whether a line reports a missing object that has been created since the line was logged."""
     match = _NOT_FOUND.search(line)
     line_age = find_age(line, snapshot.now) if match else None
     if match is None or line_age is None:
         return False
-    namesakes = (obj for obj in snapshot.of(match["kind"]) if obj.name == match["name"])
-    return any(age(snapshot, obj.created_at) < line_age for obj in namesakes)
+    same_name_objects = (obj for obj in snapshot.of(match["kind"]) if obj.name == match["name"])
+    return any(age(snapshot, obj.created_at) < line_age for obj in same_name_objects)
 
 
 def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:
-    """Whether a line is about the name of a Service whose pod was not ready yet when the line may have been written.
+    """Return whether a line reports a failed lookup of a Service whose pod may not have been ready at the time.
 
-    A headless Service has no DNS record until then. Go looks up the name again for each connection.
+    A headless Service has no DNS record until a pod is ready. Go repeats the lookup for each connection, so the error
+    resolves itself.
     """
     match = _SERVICE_LOOKUP.search(line)
     service = snapshot.find("Service", match["namespace"], match["service"]) if match else None
@@ -191,12 +210,12 @@ def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:
     return any(is_newly_ready(snapshot, pod, RECENT + SETTLED) or is_starting(snapshot, pod) for pod in pods)
 
 
-def _report_complaints(snapshot: ClusterSnapshot, pod: Pod, complaints: dict[str, list[str]]) -> Finding:
+def _report_logged_problems(snapshot: ClusterSnapshot, pod: Pod, complaints: dict[str, list[str]]) -> Finding:
     container, *other_containers = sorted(complaints, key=lambda each: min(map(read_level, complaints[each])))
     message = quote(find_main_error(complaints[container]))
     others = explain_response_flags(message) or describe_other_errors(complaints[container], message)
     remedy = find_remedy(message) or UNKNOWN
-    if all(map(is_single_warning, complaints[container])):  # nothing shows which of them matters
+    if all(map(is_single_warning, complaints[container])):  # there is no way to tell which of the warnings matters
         others = describe_single_warnings(complaints[container], message)
         remedy = UNKNOWN if has_advice(remedy, INSTRUCTION) else remedy
     if other_containers:
@@ -213,14 +232,14 @@ def _report_complaints(snapshot: ClusterSnapshot, pod: Pod, complaints: dict[str
 
 
 def _find_unfinalized_line(lines: tuple[str, ...]) -> str:
-    """The last line about the progress of a chain that creates blocks but does not finalize them."""
+    """Return the latest progress line if the chain is producing blocks without finalizing them, or an empty string."""
     progress_lines = [(match, line) for line in lines if (match := _FINAL.search(line))]
     if len(progress_lines) < 2:
         return ""
-    (first, _) = progress_lines[0]
-    (last, line) = progress_lines[-1]
-    is_stalled = first["final"] == last["final"] and int(last["best"]) - int(first["best"]) >= _MADE
-    return line if is_stalled and int(last["best"]) - int(last["final"]) >= _AHEAD else ""
+    first, _ = progress_lines[0]
+    last, line = progress_lines[-1]
+    is_stalled = first["final"] == last["final"] and int(last["best"]) - int(first["best"]) >= _MIN_NEW_BLOCKS
+    return line if is_stalled and int(last["best"]) - int(last["final"]) >= _MIN_UNFINALIZED_BLOCKS else ""
 
 
 def _find_known_line(lines: tuple[str, ...]) -> _KnownLine | None:
@@ -239,7 +258,7 @@ def _is_about(code: str, line: str) -> bool:
     return any(entry.code == code and entry.search(line) for entry in load_table("running_logs"))
 
 
-def _log_finding(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introduction: str) -> Finding:
+def _report_known_line(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introduction: str) -> Finding:
     entry = known.entry
     match = known.entry.search(known.line)
     groups = {key: value for key, value in match.groupdict().items() if value} if match else {}
@@ -276,19 +295,19 @@ def _log_finding(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introdu
 
 
 def _list_blames(snapshot: ClusterSnapshot, pod: Pod, code: str, host: str) -> Iterable[str]:
-    if host and code == "POD-RESOLVE":  # a headless Service without endpoints has no record
+    if host and code == "POD-RESOLVE":  # a headless Service without endpoints has no DNS record
         return list_objects_behind(snapshot, pod, host)
     return [f"Host//{host}"] if host else []
 
 
 def _explain_line(known: _KnownLine, remedy: str) -> tuple[str, str]:
-    """The quotation, and the remedy with what the other lines of the log tell."""
+    """Return the log excerpt to quote for a known line, and the remedy, refined using the rest of the log."""
     entry, line, log = known
-    if entry.is_shared:  # the loss of a leader is the symptom of any other known problem
+    if entry.is_shared:  # if the log shows another known problem, the loss of the leader is just a symptom of it
         other = _find_known_line(tuple(other_line for other_line in log if not _is_about(entry.code, other_line)))
         if other and not list_placeholders(other.entry.remedy):
             remedy = other.entry.remedy
-    if entry.code == "LEDGER-FINAL":  # the counters only show the symptom
+    if entry.code == "LEDGER-FINAL":  # the block numbers only show the symptom
         error = quote(find_main_error(list(filter(is_complaint, log))))
         return error, (find_remedy(error) or UNKNOWN) if error else remedy
     match = entry.search(line)

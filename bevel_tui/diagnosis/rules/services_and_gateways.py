@@ -1,6 +1,6 @@
-"""Rules SVC-NOEP, SVC-SELECTOR, GW-*, ING-* and DNS-NOEXT: the path from a gateway to a pod, according to its objects.
+"""Rules for the objects on the path from a gateway to a pod: SVC-NOEP, SVC-SELECTOR, GW-*, ING-* and DNS-NOEXT.
 
-GW-RIVALS and DNS-OWNER: two programs of the same kind whose settings claim the same routes or records.
+GW-RIVALS and DNS-OWNER cover two controllers of the same kind that are configured to manage the same routes or records.
 """
 
 from __future__ import annotations
@@ -37,11 +37,11 @@ from bevel_tui.records.gateways.routes import advise_listener, describe_refusal,
 from bevel_tui.records.objects import KubeObject, KubeService, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-#: seconds for which a Service may have no endpoint, and a route no backend
-_ENDPOINTS = 180.0
-_ROUTE = 60.0
-#: seconds for which no pod or workload needs to match a Service's selector
-_UNSELECTED = 60.0
+#: how long a Service may go without endpoints, and a route without a backend
+_ENDPOINT_GRACE_SECONDS = 180.0
+_ROUTE_GRACE_SECONDS = 60.0
+#: how long a Service's selector may go without matching any pod or workload
+_SELECTOR_GRACE_SECONDS = 60.0
 _GATEWAYS = {
     "edge-stack",
     "emissary-ingress",
@@ -53,12 +53,16 @@ _GATEWAYS = {
 
 
 def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report SVC-NOEP and SVC-SELECTOR for Services without a ready endpoint for longer than a normal start."""
+    """Report SVC-NOEP and SVC-SELECTOR for Services that have had no ready endpoints for longer than a normal startup."""
     if not snapshot.knows("EndpointSlice") or not snapshot.knows("Pod"):
         return
     for service in snapshot.of("Service"):
         namespace = service.namespace or ""
-        if not service.selector or namespace == "kube-system" or age(snapshot, service.created_at) < _UNSELECTED:
+        if (
+            not service.selector
+            or namespace == "kube-system"
+            or age(snapshot, service.created_at) < _SELECTOR_GRACE_SECONDS
+        ):
             continue
         has_endpoint = ready_addresses(snapshot, namespace, service.name)
         if not has_endpoint and not is_rolling_out(snapshot, namespace, service.name):
@@ -76,13 +80,13 @@ def _report_unserved_service(snapshot: ClusterSnapshot, service: KubeService) ->
             "Install the release that creates its pods, or correct the labels.",
             command=kubectl(service.namespace, "get pods --show-labels"),
         )
-    elif min(age(snapshot, time) for time in changes) >= _ENDPOINTS:
+    elif min(age(snapshot, time) for time in changes) >= _ENDPOINT_GRACE_SECONDS:
         yield locate(snapshot, "Service", service).report(
             "SVC-NOEP",
             f"Service {service.name} has no ready endpoint.",
             "Check its pods.",
             command=kubectl(service.namespace, f"get endpointslices -l kubernetes.io/service-name={service.name}"),
-            evidence=[f"pod {pod.name} is {pod.phase}, not ready" for pod in pods[:3]] or ("there is no pod",),
+            evidence=[f"pod {pod.name} is {pod.phase}, not ready" for pod in pods[:3]] or ("there are no pods",),
             blames=[identify_object("Pod", pod) for pod in pods],
         )
 
@@ -98,60 +102,63 @@ def _selects_workload(snapshot: ClusterSnapshot, service_namespace: str | None, 
 
 
 def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report GW-DOWN for gateways without an available pod."""
+    """Report GW-DOWN for gateways that have no available pods."""
     for kind, workload in list_objects(snapshot, ("Deployment", "DaemonSet")):
         is_gateway = not _GATEWAYS.isdisjoint((workload.name, workload.labels.get("app.kubernetes.io/name")))
-        if is_gateway and _is_down(workload) and _time_since_change(snapshot, workload) >= _ENDPOINTS:
+        if is_gateway and _is_down(workload) and _time_since_change(snapshot, workload) >= _ENDPOINT_GRACE_SECONDS:
             yield locate(snapshot, kind, workload).report(
                 "GW-DOWN",
                 f"The gateway {workload.name} has no available pod.",
-                "No connection enters this cluster until one is ready. The events of the pods say why they are not:",
+                "The cluster accepts no incoming connections until a gateway pod is ready. Check the pods' events for the cause:",
                 command=kubectl(workload.namespace, "describe pods"),
                 evidence=(workload.condition("Available").message,),
             )
 
 
 def _is_down(workload: KubeObject) -> bool:
-    status = workload.status  # a DaemonSet has numbers, and a Deployment has a condition
-    lacks_pods = status.flag("desiredNumberScheduled") and not status.flag("numberAvailable")
-    return (lacks_pods or workload.condition("Available").is_false) and not has_available_pod(workload)
+    status = workload.status  # a DaemonSet reports pod counts, whereas a Deployment has a condition
+    has_no_available_pods = status.flag("desiredNumberScheduled") and not status.flag("numberAvailable")
+    return (has_no_available_pods or workload.condition("Available").is_false) and not has_available_pod(workload)
 
 
 def _time_since_change(snapshot: ClusterSnapshot, workload: KubeObject) -> float:
     return age(snapshot, workload.condition("Available").changed_at or workload.created_at)
 
 
-#: by role of a program: the code for an object that it does not serve, and what it does for the object
-_STOPPED = {"ingress": ("GW-DOWN", "serves"), "records": ("DNS-EXTERNAL", "creates the DNS records for")}
+#: for each controller role: the finding code for an object that it is not serving, and a phrase for what it does
+_CONTROLLER_ROLES = {"ingress": ("GW-DOWN", "serves"), "records": ("DNS-EXTERNAL", "creates the DNS records for")}
 
 
-def report_stopped_programs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report GW-DOWN and DNS-EXTERNAL if the program that serves the network's routes or names runs elsewhere in the cluster, and
-    has had no ready pod for longer than a normal start."""
+def report_stopped_controllers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report GW-DOWN or DNS-EXTERNAL if a controller outside the network's namespaces has no ready pods.
+
+    This applies to the controllers that serve the network's routes or DNS records, once they have been down for longer
+    than a normal startup.
+    """
     for actor in list_actors(snapshot):
-        program = find_program(snapshot, actor.waiting[0], actor.role) if actor.role in _STOPPED else None
+        program = find_program(snapshot, actor.waiting[0], actor.role) if actor.role in _CONTROLLER_ROLES else None
         if program is None or program.is_ready or not program.workloads:
             continue
         kind, namespace, name = split_key(program.workloads[0])
         workload = snapshot.find(kind, namespace, name)
-        if workload and _time_since_change(snapshot, workload) >= _ENDPOINTS:
-            (code, serves) = _STOPPED[actor.role]
+        if workload and _time_since_change(snapshot, workload) >= _ENDPOINT_GRACE_SECONDS:
+            code, serves = _CONTROLLER_ROLES[actor.role]
             waiting = parse_key(snapshot.cluster, actor.waiting[0])
             yield waiting.report(
                 code,
                 f"{kind} {namespace}/{name}, which {serves} {waiting.kind} {waiting.name}, has no ready pod.",
                 "Check its pods and their logs.",
                 command=kubectl(namespace, "get pods"),
-                evidence=(f"{len(actor.waiting)} objects need it",),
+                evidence=(f"{len(actor.waiting)} objects depend on it",),
             )
 
 
 def report_missing_ingress_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report ING-CLASS."""
+    """Report ING-CLASS for Ingresses that refer to an IngressClass that does not exist."""
     classes = {entry.name for entry in snapshot.of("IngressClass")}
     for route in snapshot.of("Ingress") if snapshot.knows("IngressClass") else ():
         class_name = route.spec.text("ingressClassName")
-        if class_name and class_name not in classes and age(snapshot, route.created_at) >= _ROUTE:
+        if class_name and class_name not in classes and age(snapshot, route.created_at) >= _ROUTE_GRACE_SECONDS:
             yield locate(snapshot, "Ingress", route).report(
                 "ING-CLASS",
                 f"Ingress {route.name} refers to class {class_name}, which does not exist.",
@@ -162,20 +169,21 @@ def report_missing_ingress_classes(snapshot: ClusterSnapshot, pending: Pending) 
             )
 
 
-#: HAProxy Ingress serves the classes whose controller begins with this name [haproxy-ingress: --controller-class]
+#: HAProxy Ingress serves the classes whose controller name starts with this prefix [haproxy-ingress:
+#: --controller-class]
 _HAPROXY_CONTROLLER = "haproxy-ingress.github.io/controller"
 
 
 def report_unserved_classes(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report ING-CONTROLLER for the IngressClass of a network's gateway, if it names another controller."""
+    """Report ING-CONTROLLER if the IngressClass of a network's gateway is assigned to a different controller."""
     for cluster, ingress_class in _list_haproxy_classes(snapshot):
         name = ingress_class.name
         controller = ingress_class.spec.text("controller")
         if controller and not controller.startswith(_HAPROXY_CONTROLLER):
             yield ClusterItem(cluster.cluster, "IngressClass", "", name).report(
                 "ING-CONTROLLER",
-                f"IngressClass {name} names controller {controller}, so the network's gateway does not serve its Ingresses.",
-                "Find out who has replaced the class. If another controller needs it, give that controller a class with another name. "
+                f"IngressClass {name} belongs to controller {controller}, so the network's gateway does not serve its Ingresses.",
+                "Find out who replaced the class. If another controller needs it, give that controller a class with a different name. "
                 f"Then delete IngressClass {name}, because its controller cannot be changed, and deploy again.",
                 command=kubectl(None, f"get ingressclass {name} -o yaml"),
                 evidence=(f"the gateway's controller: {_HAPROXY_CONTROLLER}",),
@@ -192,8 +200,11 @@ def _list_haproxy_classes(snapshot: Snapshot) -> Iterator[tuple[ClusterSnapshot,
 
 
 def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report ING-IGNORED for Ingresses without an address that have no class, or whose controller was searched.
-    `diagnose` only uses it as a cause."""
+    """Report ING-IGNORED for Ingresses that have no address and that no controller appears to be serving.
+
+    Either the Ingress has no class, or the snapshot looked for its controller and the controller has not reacted.
+    `diagnose` shows this finding only if it explains another problem.
+    """
     for route in snapshot.of("Ingress"):
         if has_address(route):
             continue
@@ -223,10 +234,10 @@ def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program
             "--controller-class, and its list of namespaces)."
         )
         command = kubectl(namespace, f"get {kind.lower()} {name} -o yaml")
-    is_guess = bool(program.workloads) and not filters  # many controllers never write an address
+    is_guess = bool(program.workloads) and not filters  # many controllers never publish an address
     return locate(snapshot, "Ingress", route).report(
         "ING-IGNORED",
-        f"{cause} It runs with {filters}." if filters else cause,
+        f"{cause} It is running with {filters}." if filters else cause,
         remedy,
         command=command,
         evidence=(f"controller for the class: {program.title}",),
@@ -235,8 +246,11 @@ def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program
 
 
 def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report ING-IGNORED for Ingresses without an address if external-dns was searched for a domain, because no Service names it.
-    `diagnose` only uses it as a cause."""
+    """Report ING-IGNORED for Ingresses that have no address for external-dns to publish.
+
+    This applies only if the snapshot looked for external-dns because no Service requests records for a domain.
+    `diagnose` shows this finding only if it explains another problem.
+    """
     actors = (actor for actor in list_actors(snapshot) if actor.role == "records")
     if not any(actor.workloads and actor.waiting[0].startswith("Domain/") for actor in actors):
         return
@@ -251,12 +265,12 @@ def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> It
 
 
 def _has_controller_event(snapshot: ClusterSnapshot, ingress: KubeObject) -> bool:
-    """Whether a controller has accepted or rejected an Ingress. cert-manager writes events about it too."""
+    """Return whether an ingress controller has accepted or rejected an Ingress, ignoring events from cert-manager."""
     return any("Certificate" not in event.reason for event in events_about(snapshot, ingress, "Ingress"))
 
 
 def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report GW-CONFLICT for TCPMappings."""
+    """Report GW-CONFLICT if two TCPMappings route the same port and host to different Services."""
     first_routes: dict[tuple[str, str], KubeObject] = {}
     for route in snapshot.of("TCPMapping"):
         port = route.spec.text("port")
@@ -273,18 +287,20 @@ def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report GW-REFUSED for routes of the Gateway API."""
+    """Report GW-REFUSED for Gateway API routes that their Gateway has not accepted."""
     for kind, obj in list_objects(snapshot, GATEWAY_API_ROUTES):
         route = next(read_routes(kind, [obj]), None)
         item = locate(snapshot, kind, obj)
-        if route and age(snapshot, obj.created_at) >= _ROUTE and (refusal := describe_refusal(obj)):
+        if route and age(snapshot, obj.created_at) >= _ROUTE_GRACE_SECONDS and (refusal := describe_refusal(obj)):
             cause = f"Gateway {route.gateway} has not accepted {kind} {obj.name}: {end_sentence(refusal)}"
             yield item.report("GW-REFUSED", cause, advise_listener(route), command=item.kubectl("describe"))
 
 
 def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report GW-CONFLICT if two Ingresses of one class lead the same host and path to different Services, in any
-    namespaces. Most controllers use the older one."""
+    """Report GW-CONFLICT if two Ingresses of the same class route the same host and path to different Services.
+
+    The Ingresses can be in any namespace. Most controllers use the older one.
+    """
     first_routes: dict[tuple[str, str, str], tuple[KubeObject, str]] = {}
     for route in sorted(snapshot.of("Ingress"), key=lambda route: route.created_at or inf):
         for host, path, target in _list_paths(route):
@@ -299,7 +315,7 @@ def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def _list_paths(ingress: KubeObject) -> Iterator[tuple[str, str, str]]:
-    """Yield the host, the path and the Service (``namespace/name``) of each rule."""
+    """Yield ``(host, path, service)`` for each path in an Ingress, with the Service as ``namespace/name``."""
     for rule in ingress.spec.parts("rules"):
         for path in rule.parts("http", "paths"):
             service = path.text("backend", "service", "name")
@@ -309,21 +325,27 @@ def _list_paths(ingress: KubeObject) -> Iterator[tuple[str, str, str]]:
 def _report_host_conflict(
     snapshot: ClusterSnapshot, own: KubeObject, rival: KubeObject, host: str, target: str, *, is_older: bool
 ) -> Finding:
-    """`target` and `is_older` describe the rival."""
-    cause = f"Ingress {rival.namespace}/{rival.name} also has a route for host {host}, to Service {target}."
+    """Create the GW-CONFLICT finding for the network's Ingress `own`.
+
+    `target` is the Service that the conflicting Ingress `rival` routes to, and `is_older` is whether `rival` is the
+    older one.
+    """
+    cause = f"Ingress {rival.namespace}/{rival.name} has a conflicting route from host {host} to Service {target}."
     return locate(snapshot, "Ingress", own).report(
         "GW-CONFLICT",
         f"{cause} The gateway uses that Ingress because it is older." if is_older else cause,
         f"Ask the owner of Ingress {rival.namespace}/{rival.name} to delete it, or to change its host.",
         command=kubectl(rival.namespace, f"describe ingress {rival.name}"),
-        evidence=[f"{obj.namespace}/{obj.name}: made {obj.meta.text('creationTimestamp')}" for obj in (rival, own)],
+        evidence=[f"{obj.namespace}/{obj.name}: created {obj.meta.text('creationTimestamp')}" for obj in (rival, own)],
     )
 
 
 def report_missing_backends(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-BACKEND and GW-BACKEND for the first missing Service of each route."""
     for kind, route in list_objects(snapshot, ("Ingress", "Mapping", "TCPMapping", *GATEWAY_API_ROUTES)):
-        for target in list_backend_services(route, kind) if age(snapshot, route.created_at) >= _ROUTE else ():
+        for target in (
+            list_backend_services(route, kind) if age(snapshot, route.created_at) >= _ROUTE_GRACE_SECONDS else ()
+        ):
             namespace, _, name = target.partition("/")
             if _is_service_missing(snapshot, namespace, name) and not may_come(pending, "Service", name, namespace):
                 yield locate(snapshot, kind, route).report(
@@ -343,23 +365,29 @@ def _is_service_missing(snapshot: ClusterSnapshot, namespace: str, name: str) ->
 
 
 def _is_namespace_visible(snapshot: ClusterSnapshot, namespace: str) -> bool:
-    """Whether the snapshot contains the namespace's objects, or the namespace does not exist."""
+    """Return whether the snapshot either contains a namespace's objects or shows that the namespace does not exist."""
     objects = (obj for kind in ("Pod", "Service", "ServiceAccount") for obj in snapshot.of(kind))
     return any(obj.namespace == namespace for obj in objects) or is_missing(snapshot, "Namespace", None, namespace)
 
 
 def report_missing_external_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report DNS-NOEXT for Services with external-dns annotations in a cluster without external-dns. This requires
-    access to all namespaces."""
-    asking = [one for one in filter(announced, snapshot.of("Service")) if age(snapshot, one.created_at) >= _ROUTE]
-    # a wait of a deployment only sees one namespace, and external-dns is in another one
-    if not asking or not snapshot.knows("Deployment") or not snapshot.knows("Namespace"):
+    """Report DNS-NOEXT if a Service has external-dns annotations, but the cluster is not running external-dns.
+
+    This rule requires access to all namespaces.
+    """
+    annotated_services = [
+        one
+        for one in filter(announced, snapshot.of("Service"))
+        if age(snapshot, one.created_at) >= _ROUTE_GRACE_SECONDS
+    ]
+    # while a deployment is waiting, it watches only one namespace, which does not contain external-dns
+    if not annotated_services or not snapshot.knows("Deployment") or not snapshot.knows("Namespace"):
         return
     if snapshot.external_dns:
-        return  # the sandbox simulates it outside its clusters, unless its fault external-dns-missing is on
+        return  # the sandbox simulates external-dns outside its clusters, unless the external-dns-missing fault is active
     if any(map(_is_external_dns, (*snapshot.of("Deployment"), *snapshot.of("StatefulSet")))):
         return
-    service = asking[0]
+    service = annotated_services[0]
     yield locate(snapshot, "Service", service).report(
         "DNS-NOEXT",
         f"Service {service.name} requests DNS records from external-dns, which is not running in cluster {snapshot.cluster}.",
@@ -374,13 +402,13 @@ def _is_external_dns(workload: Workload) -> bool:
 
 
 _ROUTERS = {"edge-stack", "emissary-ingress", "ambassador"}
-#: default ids of both programs [emissary: python/ambassador/config; external-dns: --txt-owner-id]
-_DEFAULT = "default"
+#: the default ID in both Emissary and external-dns [emissary: python/ambassador/config; external-dns: --txt-owner-id]
+_DEFAULT_ID = "default"
 #: an ambassador_id that matches every gateway
 _ANY_ID = "_automatic_"
 
 
-def report_rival_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_conflicting_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-RIVALS if two running Deployments of Emissary or the Edge Stack have the same ambassador_id."""
     first: dict[str, Workload] = {}
     for deployment in sorted(snapshot.of("Deployment"), key=lambda o: (o.namespace or "", o.name)):
@@ -402,34 +430,39 @@ def report_rival_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
         )
 
 
-def report_foreign_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report ING-IGNORED for the objects of Emissary whose ambassador_id no gateway has. `diagnose` only uses it as a cause."""
+def report_unmatched_ambassador_ids(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report ING-IGNORED for Emissary objects whose ambassador_id does not match any gateway.
+
+    `diagnose` shows this finding only if it explains another problem.
+    """
     served_ids = {_read_id(obj, "AMBASSADOR_ID") for obj in snapshot.of("Deployment") if _find_router(obj)}
     for kind in ("Listener", "Mapping", "TCPMapping") if served_ids else ():
         ignored = [obj for obj in snapshot.of(kind) if {*served_ids, _ANY_ID}.isdisjoint(_list_ambassador_ids(obj))]
         if kind == "Listener" and len(ignored) < len(snapshot.of(kind)):
-            continue  # the others may serve the port
+            continue  # the other Listeners may serve the port
         for obj in ignored:
             yield locate(snapshot, kind, obj).report(
                 "ING-IGNORED",
                 f"The gateway ignores {kind} {obj.name}: its ambassador_id is {', '.join(_list_ambassador_ids(obj))}, but the gateway's "
                 f"AMBASSADOR_ID is {', '.join(sorted(served_ids))}.",
-                f"Add the gateway's ID to ambassador_id in the {kind}, or change the gateway's ID. Bevel's routes have the ID default.",
+                f"Add the gateway's ID to ambassador_id in the {kind}, or change the gateway's ID. Bevel's routes use the ID `default`.",
                 command=kubectl(obj.namespace, f"get {kind.lower()} {obj.name} -o yaml"),
             )
 
 
 def _list_ambassador_ids(obj: KubeObject) -> tuple[str, ...]:
-    return obj.spec.texts("ambassador_id") or (_DEFAULT,)
+    return obj.spec.texts("ambassador_id") or (_DEFAULT_ID,)
 
 
 def _read_id(deployment: Workload, setting: str) -> str:
-    return read_scope_settings(deployment).get(setting) or _DEFAULT
+    return read_scope_settings(deployment).get(setting) or _DEFAULT_ID
 
 
 def _find_router(deployment: Workload) -> str:
-    """The name of the program, if a Deployment runs Emissary or the Edge Stack. Their other Deployments (redis, the agent, apiext)
-    have different names."""
+    """Return the application name if a Deployment runs Emissary or the Edge Stack, or an empty string.
+
+    Their auxiliary Deployments (redis, the agent, apiext) have different names.
+    """
     program = deployment.labels.get("app.kubernetes.io/name", deployment.name)
     return program if program in _ROUTERS else ""
 
@@ -437,7 +470,9 @@ def _find_router(deployment: Workload) -> str:
 def report_shared_owners(snapshot: Snapshot) -> Iterator[Finding]:
     """Report DNS-OWNER if external-dns has the same owner ID in two clusters, and their domain filters overlap."""
     reported_clusters: set[str] = set()
-    for (first, owner, domains), (rival, rival_owner, rival_domains) in combinations(_list_record_makers(snapshot), 2):
+    for (first, owner, domains), (rival, rival_owner, rival_domains) in combinations(
+        _list_external_dns_instances(snapshot), 2
+    ):
         is_new = rival.cluster not in {first.cluster, *reported_clusters}
         if is_new and owner == rival_owner and has_common_domain(domains, rival_domains):
             reported_clusters.add(rival.cluster)
@@ -451,8 +486,8 @@ def report_shared_owners(snapshot: Snapshot) -> Iterator[Finding]:
             )
 
 
-def _list_record_makers(snapshot: Snapshot) -> Iterator[tuple[ClusterItem, str, str]]:
-    """Each external-dns whose settings are known, with its owner ID and its domain filter."""
+def _list_external_dns_instances(snapshot: Snapshot) -> Iterator[tuple[ClusterItem, str, str]]:
+    """Yield ``(item, owner ID, domain filter)`` for each external-dns instance whose settings are known."""
     for cluster in snapshot.clusters:
         for deployment in cluster.of("Deployment"):
             if _is_external_dns(deployment) and "told" in deployment.spec:

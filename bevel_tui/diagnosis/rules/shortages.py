@@ -1,7 +1,7 @@
-"""Findings from the measurements of the pods on a broken path: CPU, memory, volumes and machines.
+"""Findings based on CPU, memory, volume and machine measurements for the pods on a broken request path.
 
-A full volume or a dead machine is a problem by itself. High usage is normal under load, so it is only reported as the cause
-of a slow or stalled node.
+A full volume or a dead machine is a problem in itself. High usage is normal under load, so it is reported only as the
+cause of a slow or stalled node.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, abbreviate, kubectl
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_all_path_pods
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.object_fields import list_claim_names
-from bevel_tui.diagnosis.rules.failing_containers import name_limit_field
+from bevel_tui.diagnosis.rules.failing_containers import describe_limit_field
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.measurements import MachineState, ResourceUsage, VolumeSpace
@@ -23,15 +23,18 @@ from bevel_tui.records.text.quantities import number
 
 AT_LIMIT = "POD-LIMIT"
 BUSY_MACHINE = "NODE-CPU"
-#: the share of a limit from which a container or a machine is short of a resource
+#: the fraction of its limit at which a container or machine counts as short of a resource
 _EXHAUSTED = {"cpu": 0.9, "memory": 0.95}
-#: cores below which a container is idle or frozen, so that more CPU would not help it
-_IDLE = 0.01
+#: a container that uses fewer cores than this is idle or frozen, so more CPU would not help it
+_IDLE_CORES = 0.01
 _NAMES_NODE = Facts(names_node=True)
 
 
 class LimitShare(NamedTuple):
-    """How much of its limit for ``cpu`` or ``memory`` a container uses. The share is None if it was not measured."""
+    """The fraction of its ``cpu`` or ``memory`` limit that a container is using.
+
+    `share` is None if it was not measured.
+    """
 
     container: ContainerSpec
     resource: str
@@ -55,7 +58,10 @@ def report_shortages(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def list_limit_shares(path_pod: PathPod, resource: str) -> Iterator[LimitShare]:
-    """One entry for each container. A measured container without a limit has the share 0."""
+    """Yield each container's usage of `resource` as a fraction of its limit.
+
+    The fraction is 0 for a container that was measured but has no limit.
+    """
     for container in path_pod.pod.pod_spec.containers:
         used = getattr(_find_usage(path_pod, container), resource)
         limit = number(container.limits.get(resource))
@@ -63,23 +69,26 @@ def list_limit_shares(path_pod: PathPod, resource: str) -> Iterator[LimitShare]:
 
 
 def list_volumes(path_pod: PathPod) -> dict[str, VolumeSpace | None]:
-    """The space of each claim of a pod, or None if it was not measured."""
+    """Return the disk space of each of a pod's claims, with None for claims that were not measured."""
     volumes = path_pod.cluster.measurements.volumes
     pod = path_pod.pod
     return {claim: volumes.get(f"{pod.namespace}/{claim}") for claim in list_claim_names(pod)}
 
 
 def find_machine(path_pod: PathPod) -> MachineState:
-    """The measurements of a pod's machine."""
+    """Return the measurements for the machine that a pod runs on."""
     return path_pod.cluster.measurements.machines.get(path_pod.pod.pod_spec.node_name, MachineState())
 
 
 def is_machine_busy(path_pod: PathPod) -> bool:
-    """Whether a pod's machine has no CPU left for it. A pod that uses none is not waiting for more."""
+    """Return whether a pod is starved of CPU because its machine is fully loaded.
+
+    An idle pod does not count, because it is not waiting for CPU.
+    """
     cores = _count_cores(path_pod.cluster, path_pod.pod.pod_spec.node_name)
     used = find_machine(path_pod).usage.cpu
     own = sum(_find_usage(path_pod, container).cpu or 0.0 for container in path_pod.pod.pod_spec.containers)
-    return bool(cores and used and used / cores >= _EXHAUSTED["cpu"] and own >= _IDLE)
+    return bool(cores and used and used / cores >= _EXHAUSTED["cpu"] and own >= _IDLE_CORES)
 
 
 def _find_usage(path_pod: PathPod, container: ContainerSpec) -> ResourceUsage:
@@ -100,8 +109,8 @@ def _report_machine(pods: list[PathPod]) -> Iterator[Finding]:
     if machine.is_dead:
         yield item.report(
             "NODE-NOTREADY",
-            f"Machine {name}, which runs {users}, has sent no heartbeat for {machine.heartbeat_age:.0f} s.",
-            "Check that the machine is running and can reach the API server. Its ledger nodes stay there until it returns.",
+            f"Machine {name}, which runs {users}, has not sent a heartbeat for {machine.heartbeat_age:.0f} s.",
+            "Check that the machine is running and can reach the API server. Its ledger nodes are not rescheduled while it is down.",
             command=item.kubectl("describe"),
             evidence=[f"Lease kube-node-lease/{name} was last renewed {machine.heartbeat_age:.0f} s ago"],
         )
@@ -122,7 +131,7 @@ def _report_full_volumes(path_pod: PathPod) -> Iterator[Finding]:
             free = f"{space.available / 2**20:.0f} of {space.capacity / 2**20:.0f} MiB are free"
             yield path_pod.item.report(
                 "PVC-FULL",
-                f"Volume {claim} of {path_pod.name} is full.",
+                f"Volume {claim}, used by {path_pod.name}, is full.",
                 remedy,
                 command=resize or kubectl(path_pod.pod.namespace, f"describe pvc {claim}"),
                 evidence=[free if space.has_free_inodes else "no inodes are free"],
@@ -131,7 +140,10 @@ def _report_full_volumes(path_pod: PathPod) -> Iterator[Finding]:
 
 
 def _report_limits(path_pod: PathPod) -> Iterator[Finding]:
-    """Memory is first, because a process that runs out of it spends its CPU on garbage collection."""
+    """Report POD-LIMIT for containers that are at their memory or CPU limit.
+
+    Memory is checked first, because a process that is short of memory spends its CPU on garbage collection.
+    """
     for resource, label in (("memory", "memory"), ("cpu", "CPU")):
         for usage in (one for one in list_limit_shares(path_pod, resource) if one.is_exhausted):
             name = usage.container.name
@@ -139,7 +151,7 @@ def _report_limits(path_pod: PathPod) -> Iterator[Finding]:
             yield path_pod.item.report(
                 AT_LIMIT,
                 f"Container {name} of {path_pod.name} is at its {label} limit ({limit}).",
-                f"Raise {name_limit_field(path_pod.pod, name, resource)} in the preset and deploy again, or reduce the load.",
+                f"Raise {describe_limit_field(path_pod.pod, name, resource)} in the preset and deploy again, or reduce the load.",
                 command=path_pod.item.kubectl("describe"),
                 evidence=[f"{label} usage is {usage.share:.0%} of the limit"],
                 facts=_NAMES_NODE,

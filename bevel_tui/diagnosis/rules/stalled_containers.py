@@ -1,4 +1,4 @@
-"""Rule POD-STALLED: init containers and Jobs that never exit, because they retry after each error."""
+"""The POD-STALLED rule, for init containers and Jobs that never exit because they keep retrying after an error."""
 
 from __future__ import annotations
 
@@ -23,19 +23,19 @@ from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: seconds after which the log of a container that should finish is read
+#: how many seconds a container that is expected to finish can run before its log is read
 OVERDUE = 600.0
-#: minimum number of rounds of a loop, and maximum number of lines in one round
+#: the minimum number of iterations that counts as a loop, and the maximum number of lines per iteration
 _ROUNDS = 3
 _ROUND_LINES = 15
-#: warnings about an attempt that has failed. Others may accompany normal work
+#: warnings about a failed attempt. Other warnings can occur during normal operation
 _RETRY = LazyRegex(r"(?i)\b(?:retry|attempt|back-?off|fail|unable)")
-#: errors of shells and curl, which have no level
+#: errors from shells and curl, which have no log level
 _SCRIPT_ERROR = LazyRegex(r": (?:command not found|not found|Permission denied)$|^curl: \(\d+\) ")
 
 
 def find_overdue_containers(snapshot: ClusterSnapshot) -> Iterator[tuple[Pod, str]]:
-    """Yield (pod, container) for init containers and containers of Jobs that have been running for many minutes."""
+    """Yield ``(pod, container)`` for init containers and Job containers that have run for at least `OVERDUE` seconds."""
     for pod in snapshot.of("Pod"):
         for container in _list_finite_containers(pod):
             if age(snapshot, container.running.started_at) >= OVERDUE and snapshot.covers(pod.namespace):
@@ -51,19 +51,21 @@ def _list_finite_containers(pod: Pod) -> Sequence[ContainerStatus]:
 
 
 def select_failing_loop(lines: Sequence[str]) -> tuple[str, ...]:
-    """The different lines at the end of a log, each with its count. Empty unless they repeat an error."""
+    """Return the distinct lines at the end of a log with their repeat counts, or nothing if they do not repeat an
+    error.
+    """
     last_round = select_last_events(lines[-_ROUND_LINES:], _ROUND_LINES)
     counted_lines = select_last_events(lines, len(last_round))
     return counted_lines if _find_repeated_error(counted_lines) else ()
 
 
 def _find_repeated_error(counted_lines: Sequence[str]) -> str:
-    """The error in the repeated lines with which a log ends. Empty if there is none."""
+    """Return the error among the repeated lines at the end of a log, or an empty string."""
     loop: list[str] = []
     for line in counted_lines:
         text, count = split_count(line)
         if count < _ROUNDS:
-            loop.clear()  # the program has made progress
+            loop.clear()  # the process has made progress
         elif not is_calm(line):
             loop.append(text)
     if any(map(is_error, loop)):

@@ -1,5 +1,7 @@
-"""Rules PVC-*: claims without a volume, because of a missing class, a provisioner's error, zones without nodes, or a
-lost volume."""
+"""Rules for claims that have no volume (PVC-*).
+
+Typical causes are a missing StorageClass, a provisioner error, a zone without nodes, and a lost volume.
+"""
 
 from __future__ import annotations
 
@@ -35,12 +37,14 @@ from bevel_tui.records.text.quantities import number
 _CLAIM = "PersistentVolumeClaim"
 _BINDING_ERRORS = ("ProvisioningFailed", "FailedBinding")
 _NO_CLASS = ("no storage class is set", "storageclass.storage.k8s.io")
-#: seconds until the volume controller sets the default class
+#: how many seconds the volume controller may take to assign the default class
 LAG = 5.0
 
 
 def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report pending claims whose class does not exist, and those without a class if there is no default."""
+    """Report PVC-NOSC for pending claims whose StorageClass does not exist, or that need a default class that is
+    missing.
+    """
     for claim in snapshot.of(_CLAIM):
         if not needs_missing_class(snapshot, claim):
             continue
@@ -60,25 +64,25 @@ def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Itera
 
 
 def needs_missing_class(snapshot: ClusterSnapshot, claim: KubeObject) -> bool:
-    """Whether a claim is not bound because its class is missing."""
-    # a claim with an empty class is bound manually to an existing volume, which is allowed
+    """Return whether a claim is pending because its StorageClass is missing."""
+    # an empty class is valid, and means that the claim is bound to an existing volume manually
     if claim.phase != "Pending" or claim.spec.flag("volumeName") or claim.spec.value("storageClassName") == "":
         return False
-    return _lacks_storage_class(snapshot, claim, _list_messages(snapshot, claim, *_BINDING_ERRORS))
+    return _is_storage_class_missing(snapshot, claim, _list_messages(snapshot, claim, *_BINDING_ERRORS))
 
 
 def _list_messages(snapshot: ClusterSnapshot, claim: KubeObject, *reasons: str) -> list[str]:
     return [event.message for event in events_about(snapshot, claim, _CLAIM) if event.reason in reasons]
 
 
-def _lacks_storage_class(snapshot: ClusterSnapshot, claim: KubeObject, event_messages: list[str]) -> bool:
+def _is_storage_class_missing(snapshot: ClusterSnapshot, claim: KubeObject, event_messages: list[str]) -> bool:
     classes = snapshot.of("StorageClass")
     class_name = claim.spec.value("storageClassName")
     if "StorageClass" in snapshot.objects:
         if class_name is not None:
             return all(entry.name != class_name for entry in classes)
         return find_default_class(classes) is None
-    # if the classes cannot be read, the controller's messages decide
+    # if the classes cannot be read, rely on the controller's messages
     return any(error_text in message for message in event_messages for error_text in _NO_CLASS)
 
 
@@ -88,12 +92,15 @@ def _list_classes(snapshot: ClusterSnapshot) -> str:
     return ", ".join(sorted(entry.name for entry in snapshot.of("StorageClass"))) or "none"
 
 
-#: seconds for which errors of a provisioner are temporary
-_PROVISIONING = 10.0
+#: how long provisioner errors are considered transient
+_PROVISIONING_GRACE_SECONDS = 10.0
 
 
 def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: list[str]) -> Finding:
-    """Report PVC-LOST. The volume is either deleted, or refers to another claim, which may only have another uid."""
+    """Report PVC-LOST for a claim whose volume was deleted or is bound to a different claim.
+
+    The other claim may have the same name and differ only in its UID.
+    """
     volume = snapshot.find("PersistentVolume", None, claim.spec.text("volumeName")) or KubeObject()
     holder = volume.spec.part_as(ObjectReference, "claimRef")
     command = kubectl(claim.namespace, f"describe pvc {claim.name}")
@@ -105,8 +112,8 @@ def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: l
         )
     elif (holder.namespace, holder.name) == (claim.namespace, claim.name):
         reason = f": PersistentVolume {volume.name} is bound to an earlier claim with the same name"
-        # a claimRef without a uid is not enough for a claim that was bound before
-        remedy = "If the volume has this claim's data, set the uid in its claimRef to that of the claim."
+        # a claimRef without a UID is not enough for a claim that was bound before
+        remedy = "If the volume holds this claim's data, set the uid in its claimRef to the claim's UID."
         patch = json.dumps({"spec": {"claimRef": {"uid": claim.uid}}}, separators=(",", ":"))
         command = kubectl(None, f"patch persistentvolume {volume.name} -p '{patch}'")
     else:
@@ -120,8 +127,10 @@ def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: l
 
 
 def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report PVC-PROV and PVC-TOPOLOGY from the provisioner's messages about claims with an existing class, and
-    PVC-LOST for the phase Lost."""
+    """Report claims that cannot be provisioned (PVC-PROV, PVC-TOPOLOGY) or have lost their volume (PVC-LOST).
+
+    Provisioner errors are reported only if the claim's StorageClass exists.
+    """
     for claim in snapshot.of(_CLAIM):
         if claim.phase not in {"Lost", "Pending"}:
             continue
@@ -139,10 +148,10 @@ def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> 
 
 
 def _report_missing_volume(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[Finding]:
-    """Report PVC-PROV if a claim waits for a volume that somebody must create manually."""
+    """Report PVC-PROV if a claim is waiting for a volume that must be created manually."""
     storage_class = snapshot.find("StorageClass", None, claim.spec.text("storageClassName"))
     is_reserved = any(_waits_for_volume(claim, volume) for volume in snapshot.of("PersistentVolume"))
-    if storage_class is None or is_reserved or age(snapshot, claim.created_at) < _PROVISIONING:
+    if storage_class is None or is_reserved or age(snapshot, claim.created_at) < _PROVISIONING_GRACE_SECONDS:
         return
     problem = check_static_volumes(read_snapshot(snapshot), storage_class, 1)
     if problem:
@@ -152,14 +161,17 @@ def _report_missing_volume(snapshot: ClusterSnapshot, claim: KubeObject) -> Iter
 
 
 def _has_driver_error(snapshot: ClusterSnapshot, claim: KubeObject, messages: list[str]) -> bool:
-    if _lacks_storage_class(snapshot, claim, messages) or age(snapshot, claim.created_at) < _PROVISIONING:
+    if (
+        _is_storage_class_missing(snapshot, claim, messages)
+        or age(snapshot, claim.created_at) < _PROVISIONING_GRACE_SECONDS
+    ):
         return False
-    # the class exists now, so the controller will retry after an error about it
+    # the class exists now, so the controller will retry after its error about the missing class
     return not any(error_text in messages[-1] for error_text in _NO_CLASS)
 
 
 def report_reserved_volumes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report PVC-RELEASED if a claim waits for a volume that is still reserved for an earlier, deleted claim."""
+    """Report PVC-RELEASED if a claim is waiting for a volume that is still reserved for a deleted claim."""
     released = [volume for volume in snapshot.of("PersistentVolume") if volume.phase == "Released"]
     for claim in snapshot.of(_CLAIM):
         volume = next((volume for volume in released if _waits_for_volume(claim, volume)), None)
@@ -187,18 +199,22 @@ def _waits_for_volume(claim: KubeObject, volume: KubeObject) -> bool:
     return (holder.namespace, holder.name) == (claim.namespace, claim.name)
 
 
-#: message of the volume controller while it waits for an external provisioner [kubernetes:
+#: the volume controller's message while it waits for an external provisioner [kubernetes:
 #: pkg/controller/volume/persistentvolume]
 AWAITED_DRIVER = LazyRegex(r"external provisioner ['\"](?P<driver>[^'\"]+)['\"]")
-#: seconds after which a driver without any events counts as missing
-_SILENT = 180.0
+#: how long a driver can go without creating an event before it counts as missing
+_DRIVER_TIMEOUT_SECONDS = 180.0
 
 
 def _report_silent_driver(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[Finding]:
-    """Report PVC-PROV if the volume controller waits for a driver without any events."""
+    """Report PVC-PROV if the volume controller is waiting for a driver that has not created any events."""
     events = events_about(snapshot, claim, _CLAIM)
     match = AWAITED_DRIVER.search(events[-1].message) if events else None
-    if match is None or age(snapshot, claim.created_at) < _SILENT or _list_messages(snapshot, claim, "Provisioning"):
+    if (
+        match is None
+        or age(snapshot, claim.created_at) < _DRIVER_TIMEOUT_SECONDS
+        or _list_messages(snapshot, claim, "Provisioning")
+    ):
         return
     program = find_program(snapshot, identify_object(_CLAIM, claim), "driver")
     state = program.described_state if program else f"the storage driver {match['driver']} is not running"
@@ -222,7 +238,11 @@ def _advise_on_driver(snapshot: ClusterSnapshot, driver: str, program: AwaitedPr
 
 
 def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:
-    """The remedy for a pod that has no space left. Its command doubles the size of the pod's only claim, if the class allows that."""
+    """Return the remedy for a pod that has run out of disk space.
+
+    If the pod has exactly one claim and its StorageClass allows expansion, the remedy includes a command that doubles
+    the claim's size.
+    """
     used = list_claim_names(pod)
     if not used:
         return Remedy(
@@ -240,7 +260,7 @@ def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:
 
 
 def report_failed_resizes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report PVC-RESIZE with the resizer's last message, if a claim requests more than its capacity."""
+    """Report PVC-RESIZE, quoting the resizer's latest error, for claims that request more than their current capacity."""
     for claim in snapshot.of(_CLAIM):
         is_too_small = claim.phase == "Bound" and not has_requested_size(claim)
         if is_too_small and (messages := _list_messages(snapshot, claim, "VolumeResizeFailed")):
@@ -254,21 +274,24 @@ def _read_sizes(claim: KubeObject) -> tuple[str, str]:
 
 
 def has_requested_size(claim: KubeObject) -> bool:
-    """Whether a claim's volume is as large as requested."""
+    """Return whether a claim's volume is at least as large as requested."""
     current, requested = _read_sizes(claim)
     return (number(current) or 0) >= (number(requested) or 0)
 
 
-#: seconds after which the claims of a pod that the scheduler has placed are known to be bound
-_BINDING = 60.0
+#: how long after a pod is scheduled its claims can be expected to be bound
+_BINDING_GRACE_SECONDS = 60.0
 
 
 def report_bypassed_scheduler(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report PVC-PROV if a claim waits for the scheduler, although its pod has a node. The scheduler binds claims before pods."""
+    """Report PVC-PROV if a claim is waiting for the scheduler even though its pod already has a node.
+
+    The scheduler binds claims before it binds pods, so the pod must have bypassed it.
+    """
     for pod in snapshot.of("Pod"):
         if pod.phase != "Pending" or not pod.pod_spec.node_name:
             continue
-        if age(snapshot, pod.condition("PodScheduled").changed_at) < _BINDING:
+        if age(snapshot, pod.condition("PodScheduled").changed_at) < _BINDING_GRACE_SECONDS:
             continue
         for claim in list_claims(snapshot, pod):
             reasons = {event.reason for event in events_about(snapshot, claim, _CLAIM)}

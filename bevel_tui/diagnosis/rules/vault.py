@@ -1,4 +1,4 @@
-"""Rules VLT-*: Vault's health, and the Secret that Bevel's Vault Job needs."""
+"""Rules for Vault's health and for the Secret that Bevel's Vault Job requires (VLT-*)."""
 
 from __future__ import annotations
 
@@ -25,13 +25,16 @@ _STATES = {
     "strange": ("VLT-DOWN", "The server at {address} is not Vault.", "Check the address (vault.address)."),
 }
 
-#: states that may have their cause in the connection from this machine
-_FROM_HERE = frozenset({"unreachable", "untrusted", "strange"})
+#: states that could be caused by the connection from this machine
+_LOCAL_CONNECTION_STATES = frozenset({"unreachable", "untrusted", "strange"})
 
 
 def _is_cluster_internal(snapshot: ClusterSnapshot, address: str) -> bool:
-    """Whether only pods of the cluster can resolve the name. This applies to a Service as `vault`, `vault.NAMESPACE`
-    or `vault.NAMESPACE.svc`, with any cluster domain after it [Kubernetes: DNS for Services and Pods]."""
+    """Return whether the hostname in `address` resolves only inside the cluster.
+
+    This is true of Service names such as `vault`, `vault.NAMESPACE` and `vault.NAMESPACE.svc`, optionally followed by a
+    cluster domain [Kubernetes: DNS for Services and Pods].
+    """
     try:
         labels = (urlsplit(address).hostname or "").rstrip(".").split(".")
     except ValueError:
@@ -44,15 +47,18 @@ def _is_cluster_internal(snapshot: ClusterSnapshot, address: str) -> bool:
 
 
 def report_vault_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report each Vault with a problem.
+    """Report each Vault that has a problem.
 
-    If it is unreachable or untrusted from here, this is only a warning, because pods may have another connection and
-    other trusted CAs. A Vault with a name that only pods can resolve is not reported for such reasons, because
-    another server may answer here. In this case, logs of pods show connection problems (VLT-NET, VLT-TLS).
+    A Vault that is unreachable or untrusted from this machine gets only a warning, because pods may use a different
+    network path and trust different CAs. Such problems are not reported at all if only pods can resolve the Vault's
+    name, because a different server may respond to that name here. In that case, connection problems show up in the
+    pods' logs (VLT-NET, VLT-TLS).
     """
     for vault in snapshot.vaults:
         problem = _STATES.get(vault.state)
-        if problem is None or (vault.state in _FROM_HERE and _is_cluster_internal(snapshot, vault.address)):
+        if problem is None or (
+            vault.state in _LOCAL_CONNECTION_STATES and _is_cluster_internal(snapshot, vault.address)
+        ):
             continue
         code, cause, remedy = problem
         yield ClusterItem(snapshot.cluster, "Vault", "", vault.address).report(

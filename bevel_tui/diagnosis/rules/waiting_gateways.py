@@ -1,6 +1,7 @@
-"""HAProxy Ingress exits until the Service of its ``--publish-service`` has an address, so its crashes are only a symptom.
+"""Suppress findings about an HAProxy Ingress gateway that is only waiting for its load balancer.
 
-[haproxy-ingress: pkg/controller/config/config.go]
+HAProxy Ingress keeps exiting until the Service in its ``--publish-service`` option has an address, so these crashes are
+only a symptom [haproxy-ingress: pkg/controller/config/config.go].
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ _SYMPTOMS = frozenset({"POD-CRASH", "POD-PROBE", "GW-DOWN", "SVC-NOEP"})
 
 
 def drop_gateway_symptoms(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
-    """Leave out the failures of a gateway whose load balancer is pending, and explain those that remain from that time."""
+    """Drop the findings about a gateway whose load balancer is still pending.
+
+    Once the load balancer has an address, replace any crash finding left over from the wait with an explanation.
+    """
     for finding in findings:
         pod = _find_pod(snapshot, finding) if finding.code in _SYMPTOMS else Pod(None)
         service = _find_load_balancer(snapshot, finding.namespace, pod)
@@ -30,7 +34,10 @@ def drop_gateway_symptoms(snapshot: ClusterSnapshot, findings: Iterable[Finding]
 
 
 def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Pod:
-    """The pod that a finding is about, a pod of its Service, or the template of its workload."""
+    """Return the pod that a finding is about.
+
+    For a Service, return one of its pods, and for a workload, its pod template.
+    """
     obj = snapshot.find(finding.kind, finding.namespace, finding.name)
     if finding.kind == "Service":
         return next(iter(find_service_pods(snapshot, KubeService(obj))), Pod(None))
@@ -38,7 +45,10 @@ def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Pod:
 
 
 def _find_load_balancer(snapshot: ClusterSnapshot, namespace: str | None, pod: Pod) -> KubeService | None:
-    """Snapshots have no container arguments, so the Service that selects a pod counts as the published one."""
+    """Return the LoadBalancer Service that selects an HAProxy Ingress pod, if any.
+
+    Snapshots do not include container arguments, so this Service is assumed to be the one in ``--publish-service``.
+    """
     if not any("haproxy-ingress" in container.image for container in pod.pod_spec.containers):
         return None
     for service in snapshot.of("Service"):

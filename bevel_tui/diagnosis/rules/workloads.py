@@ -1,9 +1,9 @@
-"""Rules for controllers and their pods.
+"""Rules for workload controllers and their pods.
 
-- WL-*, STS-STUCK, DEP-STUCK, JOB-SUSPENDED: workloads that do not reach their desired state.
-- QUOTA, LIMIT, POD-SECURITY and others: the API server's admission refuses the pods of a controller. There is no pod
-  that shows the problem, so these rules use FailedCreate events about the controller. The text identifies the
-  admission plugin (plugin/pkg/admission: resourcequota, limitranger, podsecurity).
+- WL-*, STS-STUCK, DEP-STUCK, JOB-SUSPENDED: a workload does not reach its desired state.
+- QUOTA, LIMIT, POD-SECURITY and others: admission control rejects a controller's pods. Because no pod exists to show
+  the problem, these rules use the controller's FailedCreate events, whose text identifies the admission plugin
+  (plugin/pkg/admission: resourcequota, limitranger, podsecurity).
 """
 
 from __future__ import annotations
@@ -35,14 +35,13 @@ from bevel_tui.records.objects import KubeEvent, KubeObject, ObjectReference, Po
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: seconds for which an unready pod of a StatefulSet is normal
-_STUCK = 300.0
-_HELM = "app.kubernetes.io/managed-by"
+#: how long a StatefulSet's pod can be unready before the StatefulSet counts as stuck
+_STUCK_AFTER_SECONDS = 300.0
+_MANAGED_BY_LABEL = "app.kubernetes.io/managed-by"
 
 
 def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report STS-STUCK if a pod that is not ready blocks the next ones, and DEP-STUCK from the controller's
-    condition."""
+    """Report StatefulSets that are blocked by an unready pod (STS-STUCK), and stalled Deployments (DEP-STUCK)."""
     for workload in snapshot.of("StatefulSet"):
         pod = _find_blocking_pod(snapshot, workload)
         if pod:
@@ -50,7 +49,7 @@ def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Itera
                 "STS-STUCK",
                 f"StatefulSet {workload.name} is waiting for its pod {pod.name}. "
                 "Until this pod is ready, the remaining pods are neither started nor updated.",
-                "Repair that pod. If the pod has an outdated template, delete it.",
+                "Fix that pod. If it uses an outdated template, delete it.",
                 command=kubectl(workload.namespace, f"describe pod {pod.name}"),
                 blames=(identify_object("Pod", pod),),
                 evidence=(f"{workload.ready_replicas} of {workload.replicas} ready",),
@@ -68,14 +67,14 @@ def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Itera
 
 
 def _find_blocking_pod(snapshot: ClusterSnapshot, stateful_set: Workload) -> Pod | None:
-    """The first pod that is not ready, if it has kept the others waiting for too long."""
+    """Return a StatefulSet's first unready pod if it has been blocking the others for too long, or None."""
     if stateful_set.replicas < 2 or stateful_set.ready_replicas >= stateful_set.replicas:
         return None
     if stateful_set.spec.text("podManagementPolicy") == "Parallel":
         return None
     for pod in _list_ordinal_pods(snapshot, stateful_set):
         if pod and not pod.is_ready:
-            return pod if age(snapshot, pod.condition("Ready").changed_at) >= _STUCK else None
+            return pod if age(snapshot, pod.condition("Ready").changed_at) >= _STUCK_AFTER_SECONDS else None
     return None
 
 
@@ -85,21 +84,21 @@ def _list_ordinal_pods(snapshot: ClusterSnapshot, stateful_set: Workload) -> Ite
 
 
 def report_zero_replicas(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report WL-ZERO and JOB-SUSPENDED for workloads from Helm that were stopped."""
+    """Report workloads that are scaled to 0 (WL-ZERO) and Helm-managed Jobs that are suspended (JOB-SUSPENDED)."""
     for kind in ("StatefulSet", "Deployment"):
         for workload in snapshot.of(kind):
             if workload.replicas == 0:
                 yield from _report_stopped_workload(snapshot, kind, workload)
     for job in snapshot.of("Job"):
-        if job.spec.flag("suspend") and job.labels.get(_HELM) == "Helm":
+        if job.spec.flag("suspend") and job.labels.get(_MANAGED_BY_LABEL) == "Helm":
             cause = f"Job {job.name} is suspended, so it is not starting any pods."
             command = kubectl(job.namespace, f"""patch job {job.name} -p '{{"spec":{{"suspend":false}}}}'""")
-            yield locate(snapshot, "Job", job).report("JOB-SUSPENDED", cause, "Resume it.", command=command)
+            yield locate(snapshot, "Job", job).report("JOB-SUSPENDED", cause, "Resume the Job.", command=command)
 
 
 def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Workload) -> Iterator[Finding]:
     service = find_selecting_service(snapshot, workload.namespace, workload.match_labels)
-    if service is None and workload.labels.get(_HELM) != "Helm":
+    if service is None and workload.labels.get(_MANAGED_BY_LABEL) != "Helm":
         return
     consequence = f": Service {service.name} has no ready pod" if service else ""
     item = locate(snapshot, kind, workload)
@@ -109,42 +108,48 @@ def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Wor
         f"{kind} {workload.name} is scaled to 0 replicas{consequence}.",
         "Scale up the workload, or deploy again.",
         command=item.kubectl("scale", "--replicas=1"),
-        evidence=[f"changed with {change.by} {change.when}" for change in changes if change.by],
-        # a tool such as Fabric's CLI has no Service and may rest
+        evidence=[f"changed by {change.by} {change.when}" for change in changes if change.by],
+        # a tool such as the Fabric CLI has no Service, and does not have to be running
         severity=None if service or kind == "StatefulSet" else "warning",
     )
 
 
-#: messages that other rules evaluate, or that are temporary
-_ELSEWHERE = LazyRegex(r"error looking up service account|already exists|object is being deleted")
-_OTHER = AdmissionRefusal(re.compile(""), "WL-CREATE", "the API server rejects them: {core}", "get events")
+#: messages that other rules handle, or that are transient
+_IGNORED_MESSAGE = LazyRegex(r"error looking up service account|already exists|object is being deleted")
+_UNKNOWN_REJECTION = AdmissionRefusal(re.compile(""), "WL-CREATE", "the API server rejects them: {core}", "get events")
 _HOOK = LazyRegex(r'failed calling webhook "(?P<webhook>[^"]+)"')
-#: the part of a message before the reason for a failed call
+#: the part of a message that precedes the reason for a failed call
 _CALL = LazyRegex(r'.*failed calling webhook "[^"]+": (?:failed to call webhook: )?(?:Post \S+: )?')
-#: seconds for which refusals with an unknown reason are ignored
-_PATIENCE = 30.0
-#: the same for refusals that ask for another try
-_TEMPORARY_PATIENCE = 300.0
+#: how long rejections with an unrecognized reason are ignored
+_REJECTION_GRACE_SECONDS = 30.0
+#: how long rejections that ask the client to try again are ignored
+_RETRY_GRACE_SECONDS = 300.0
 
 
-def report_refused_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report workloads that lack pods because of FailedCreate events (QUOTA, LIMIT, POD-SECURITY and others)."""
+def report_rejected_pod_creations(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+    """Report workloads whose pods the API server rejects (QUOTA, LIMIT, POD-SECURITY and others)."""
     for kind, workload, events in list_failed_creations(snapshot):
-        for event in events if _lacks_pods(snapshot, kind, workload) else ():
+        for event in events if _is_missing_pods(snapshot, kind, workload) else ():
             message = " ".join(event.message.split())
             refusal = find_refusal(message)
-            patience = _TEMPORARY_PATIENCE if "try again" in message else _PATIENCE
-            if refusal or (not _ELSEWHERE.search(message) and age(snapshot, workload.created_at) >= patience):
-                yield _refusal_finding(snapshot, kind, workload, refusal or _OTHER, message)
+            grace_period = _RETRY_GRACE_SECONDS if "try again" in message else _REJECTION_GRACE_SECONDS
+            if refusal or (not _IGNORED_MESSAGE.search(message) and age(snapshot, workload.created_at) >= grace_period):
+                yield _report_rejection(snapshot, kind, workload, refusal or _UNKNOWN_REJECTION, message)
                 break
 
 
 def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report WL-CREATE for workloads that lack pods while kube-controller-manager is down. There are no events then."""
+    """Report WL-CREATE for workloads that are missing pods while kube-controller-manager is down.
+
+    There are no events to rely on in this case.
+    """
     managers = find_stopped_component(snapshot, "kube-controller-manager")
     for kind in (*POD_CREATORS, "Deployment") if managers else ():
         for workload in snapshot.of(kind):
-            if _lacks_pods(snapshot, kind, workload) and age(snapshot, workload.created_at) >= _PATIENCE:
+            if (
+                _is_missing_pods(snapshot, kind, workload)
+                and age(snapshot, workload.created_at) >= _REJECTION_GRACE_SECONDS
+            ):
                 yield locate(snapshot, kind, workload).report(
                     "WL-CREATE",
                     f"{kind} {workload.name} is missing pods, and kube-controller-manager is not ready.",
@@ -154,17 +159,17 @@ def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> I
                 )
 
 
-def _refusal_finding(
+def _report_rejection(
     snapshot: ClusterSnapshot, kind: str, obj: Workload, refusal: AdmissionRefusal, message: str
 ) -> Finding:
     item = locate(snapshot, kind, obj)
     quotas = _describe_quotas(snapshot, item.namespace) if refusal.code == "QUOTA" else ()
-    # a snapshot keeps the account in the workload's own spec
+    # a snapshot stores the ServiceAccount in the workload's own spec
     account = obj.spec.text("serviceAccountName") or obj.pod_spec.service_account or "default"
     explanation = explain_refusal(refusal, message, item.namespace, account)
     why = explanation.cause
     remedy = explanation.remedy
-    if refusal is _OTHER:
+    if refusal is _UNKNOWN_REJECTION:
         remedy = find_remedy(message) or remedy
     elif refusal.code == "WL-CREATE" and (hook := _HOOK.search(message)):
         titles = (f" ({config_kind} {config.name})" for config_kind, config in _find_webhook_configs(snapshot, hook[0]))
@@ -183,13 +188,13 @@ def _refusal_finding(
 
 
 def _find_webhook_configs(snapshot: ClusterSnapshot, message: str) -> Iterator[tuple[str, KubeObject]]:
-    """The configurations of the webhooks in a message, each after its kind."""
+    """Yield ``(kind, configuration)`` for each webhook configuration whose webhook is mentioned in a message."""
     for kind, config in list_objects(snapshot, WEBHOOK_KINDS):
         if any(hook.flag("name") and f'"{hook.text("name")}"' in message for hook in config.parts("webhooks")):
             yield kind, config
 
 
-#: by words in the error of a call, the first that fit: the code, the cause and the remedy
+#: the code, cause and remedy for each pattern in the error from a failed call. The first match wins
 _FAILED_CALLS = {
     "certificate has expired": (
         "WH-TRUST",
@@ -209,7 +214,7 @@ _FAILED_CALLS = {
     ),
     "x509|tls: ": (
         "WH-TRUST",
-        "the TLS connection to webhook {hook} fails: {reason}",
+        "the TLS connection to webhook {hook} failed: {reason}",
         "Check that the webhook serves TLS on its Service's port. Its certificate must come from the CA in caBundle, and have "
         "the subject alternative name (SAN) SERVICE.NAMESPACE.svc.",
     ),
@@ -223,9 +228,10 @@ _FAILED_CALLS = {
 
 
 def explain_failed_call(message: str, hook: str) -> Problem:
-    """The reason why the API server could not call a webhook: an untrusted certificate, a timeout, a wrong answer, or no answer.
+    """Explain why the API server could not call a webhook.
 
-    Only the last one means that the webhook is down [apiserver: NewCallWebhookError; Go: crypto/x509, net/http].
+    The reason is an untrusted certificate, a timeout, an invalid response, or no response at all. Only the last one
+    means that the webhook is down [apiserver: NewCallWebhookError; Go: crypto/x509, net/http].
     """
     reason = extract_core_message(_CALL.sub("", message))
     for words, (code, cause, remedy) in _FAILED_CALLS.items():
@@ -233,7 +239,7 @@ def explain_failed_call(message: str, hook: str) -> Problem:
             return Problem(cause.format(hook=hook, reason=reason), remedy, code=code)
     if not re.search(expand_pattern("<<no-response>>"), reason):
         remedy = find_remedy(message) or NO_REMEDY + " The webhook's log may contain more details."
-        return Problem(f"the call to webhook {hook} fails: {reason}", remedy, code="WL-CREATE")
+        return Problem(f"the call to webhook {hook} failed: {reason}", remedy, code="WL-CREATE")
     remedy = "Start its pods. If they are ready, check the port of its Service. If its software was uninstalled, delete the webhook configuration."
     if "No agent available" in message:
         remedy = "The API server reaches pods through Konnectivity, which has no running agent. Check the konnectivity-agent pods in kube-system."
@@ -243,7 +249,7 @@ def explain_failed_call(message: str, hook: str) -> Problem:
 
 
 def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
-    """Report WH-TRUST and WH-TIMEOUT for the webhook's configuration, because it may affect several workloads."""
+    """Report WH-TRUST and WH-TIMEOUT on the webhook configuration itself, because it can affect several workloads."""
     for event in snapshot.of("Event"):
         match = _HOOK.search(event.message) if event.reason == "FailedCreate" else None
         if match is None or _is_resolved(snapshot, event):
@@ -259,19 +265,22 @@ def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> 
 
 
 def _is_resolved(snapshot: ClusterSnapshot, event: KubeEvent) -> bool:
-    """Whether an event is old, or its workload has all its pods now or no longer exists."""
+    """Return whether an event is obsolete because it is old, or because its workload has all its pods or is gone."""
     workload = snapshot.find(event.subject.kind, event.subject.namespace, event.subject.name)
-    return not (workload and is_fresh(snapshot, event) and _lacks_pods(snapshot, event.subject.kind, workload))
+    return not (workload and is_fresh(snapshot, event) and _is_missing_pods(snapshot, event.subject.kind, workload))
 
 
 def _has_dead_webhook(snapshot: ClusterSnapshot, config: KubeObject) -> bool:
-    """Whether a webhook of the configuration has no ready endpoint, which WH-DOWN reports."""
+    """Return whether any webhook in a configuration has no ready endpoints, which is reported as WH-DOWN."""
     hooks = config.parts("webhooks")
     return any(has_no_ready_endpoint(snapshot, hook.part_as(ObjectReference, "service")) for hook in hooks)
 
 
-def _lacks_pods(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> bool:
-    """Whether a controller has fewer pods than desired. Its status may still count a deleted pod."""
+def _is_missing_pods(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> bool:
+    """Return whether a workload has fewer pods than desired.
+
+    A StatefulSet's pods are also looked up individually, because its status may still count a deleted pod.
+    """
     workload = Workload(obj)
     status = obj.status
     if kind == "Job":
