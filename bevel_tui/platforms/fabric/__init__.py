@@ -1,4 +1,4 @@
-"""Hyperledger Fabric."""
+"""Register Hyperledger Fabric as a ledger platform."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def _derive_role_settings(organization: Organization) -> dict[str, str]:
     return {"msp_id": find_msp_id({}, organization.name)}
 
 
-def _genesis_objects(network: Network) -> Sequence[str]:
+def _list_genesis_objects(network: Network) -> Sequence[str]:
     from bevel_tui.platforms.fabric.names import channels
 
     return [f"{channel.name}-genesis" for channel in channels(network)]
@@ -36,7 +36,10 @@ def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Se
 
 
 def _locate_service_names(network: Network, organization: Organization) -> str:
-    """Nodes always address each other without the cluster domain."""
+    """Return "the chaincode packages" if the organization's packages contain Service names, otherwise "".
+
+    The nodes themselves don't count, because they always address each other without the cluster domain.
+    """
     from bevel_tui.platforms.fabric.names import chaincodes, is_served_in_cluster
 
     served = filter(is_served_in_cluster, chaincodes(network))
@@ -71,7 +74,7 @@ PLATFORM = Platform(
     subjects=True,
     profiles_as_yaml=True,
     members_in_genesis=True,
-    genesis_objects=_genesis_objects,
+    genesis_objects=_list_genesis_objects,
     fixed_size_charts=("fabric-external-chaincode",),
     requests={
         "fabric-orderernode": {"": (250, 512 * 10**6)},

@@ -1,4 +1,4 @@
-"""Describe a running Fabric network from its releases. Pure."""
+"""Derive a preset for a running Fabric network from its Helm releases. This module does no I/O."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ from bevel_tui.platforms.fabric.names import DEFAULT_CHANNEL, join_name
 from bevel_tui.platforms.fabric.settings import FabricUser
 from bevel_tui.records.objects import JsonView
 
-#: a network keeps the Fabric version that founded it, and its nodes keep all other values
+#: empty, because a network keeps the Fabric version it was created with, and its nodes keep all other values
 DECIDED: Mapping[str, Sequence[str]] = {}
-#: enrolment and addresses, which are equal for all nodes of an organization
+#: enrolment settings and addresses, which are the same for all nodes of an organization
 COMMON = (
     "certs.orgData.caAddress",
     "certs.orgData.caAdminUser",
@@ -40,23 +40,23 @@ endpoints = as_planned
 
 _NODES = ("fabric-orderernode", "fabric-peernode")
 _CHAINCODE = re.compile(r"fabric-(external-)?chaincode")
-#: the parts of a preset's subject (`records.fields.Subject`), by the keys of Fabric's CA
+#: a subject that is valid in a preset (`records.fields.Subject`), written with the keys that Fabric's CA uses
 _SUBJECT = re.compile(r"(C|ST|L|O|OU)=[^,=]+(,(C|ST|L|O|OU)=[^,=]+)*")
 
 
 def shared(place: AdoptedNamespace) -> frozenset[str]:
-    """The CA certificate of the orderers, which the namespace of every organization contains."""
+    """Return the orderers' CA certificates in a namespace. All organizations of a network have a copy of them."""
     texts = (data.get("cacert", "") for name, data in place.config_maps.items() if name.endswith(ORDERER_TLS))
     return frozenset("".join(text.split()) for text in texts if text.strip())
 
 
 def describe(places: Sequence[AdoptedNamespace]) -> Description:
-    """See `Adoption.describe`."""
+    """Describe the Fabric network that runs in the given namespaces. See `Adoption.describe`."""
     founder = next((place for place in places if place.of("fabric-genesis")), None)
     if founder is None:
         place_names = ", ".join(map(str, places))
         raise ValueError(
-            f"there is no fabric-genesis release in {place_names}; add the context of the organization that has this release"
+            f"there is no fabric-genesis release in {place_names}; add the context of the organization that installed it"
         )
     genesis = founder.of("fabric-genesis")[0]
     places = put_first(founder, places)
@@ -77,7 +77,7 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
 def _find_closest_version(
     genesis: InstalledRelease, places: Sequence[AdoptedNamespace]
 ) -> tuple[str, list[tuple[str, str]]]:
-    """The preset's version that is closest to the running one, and a note if they differ."""
+    """Return the supported Fabric version that is closest to the running one, and a note if the two differ."""
     nodes = [node for place in places for node in place.of(*_NODES)]
     running = next((text for node in (*nodes, genesis) if (text := _read_version(node))), "2.5.4")
     if images.is_supported(running):
@@ -87,35 +87,43 @@ def _find_closest_version(
 
 
 def _read_version(release: InstalledRelease) -> str:
-    """The tag of a node's image. In an export of bevel-tui, it can differ from the chart's version."""
+    """Return the Fabric version that a release runs.
+
+    The image tag takes precedence, because in a bevel-tui export it can differ from ``global.version``.
+    """
     changes = JsonView(release.value("global.containerChanges"))
     image = (changes.part(images.BEVEL_ORDERER) or changes.part(images.BEVEL_PEER)).text("image")
     return image.rpartition(":")[2] if image else release.text("global.version")
 
 
-def _organization_name(place: AdoptedNamespace) -> str:
-    """The organization's name, as in certificates and MSP ids."""
+def _read_organization_name(place: AdoptedNamespace) -> str:
+    """Return the organization's name as it appears in certificates and MSP IDs."""
     return next(
         (name for node in place.of(*_NODES) if (name := node.text("certs.orgData.orgName"))), place.organization
     )
 
 
 def _list_participants(genesis: InstalledRelease, places: Sequence[AdoptedNamespace]) -> dict[str, list[str]]:
-    """By channel: first for the channels of the genesis, then for other channels that peers have joined."""
+    """Return the participants of each channel.
+
+    The channels of the genesis release come first, followed by any others that peers have joined.
+    """
     declared = map(JsonView, genesis.value("channels", ()))
     participants = {channel.text("name").lower(): list(channel.texts("participants")) for channel in declared}
     for place in places:
         for join in place.of("fabric-channel-join"):
-            members = participants.setdefault(_joined_channel(join), [])
-            if _organization_name(place) not in members:
-                members.append(_organization_name(place))
+            members = participants.setdefault(_read_joined_channel(join), [])
+            if _read_organization_name(place) not in members:
+                members.append(_read_organization_name(place))
     return participants
 
 
 def _describe_channels(
     participants: Mapping[str, list[str]], places: Sequence[AdoptedNamespace], version: str
 ) -> list[dict[str, object]]:
-    creators = {one.name: _organization_name(place) for place in places for one in place.of("fabric-channel-create")}
+    creators = {
+        one.name: _read_organization_name(place) for place in places for one in place.of("fabric-channel-create")
+    }
     channels: list[dict[str, object]] = []
     for name, members in participants.items():
         channels.append({"name": name, "participants": members})
@@ -124,7 +132,7 @@ def _describe_channels(
     return channels
 
 
-def _joined_channel(join: InstalledRelease) -> str:
+def _read_joined_channel(join: InstalledRelease) -> str:
     return join.text("peer.channelName", DEFAULT_CHANNEL).lower()
 
 
@@ -141,12 +149,12 @@ def _describe_member(place: AdoptedNamespace, channels: Iterable[str], *, is_fou
     subject = next((node.text("certs.orgData.componentSubject") for node in place.of(*_NODES)), "")
     names = _find_given_names(place, channels, is_founder=is_founder)
     more = {"subject": subject} if _SUBJECT.fullmatch(subject) else {}
-    return AdoptedMember(place=place, name=_organization_name(place), nodes=nodes, names=names, more=more)
+    return AdoptedMember(place=place, name=_read_organization_name(place), nodes=nodes, names=names, more=more)
 
 
 def _find_given_names(place: AdoptedNamespace, channels: Iterable[str], *, is_founder: bool) -> dict[str, str]:
-    """The names of the releases that bevel-tui would call differently, by its own names for them."""
-    name = _organization_name(place)
+    """Map bevel-tui's default release names to the existing names, wherever the two differ."""
+    name = _read_organization_name(place)
     prefix = "orderer" if is_founder else f"orderer-{name}-"
     peers = [f"peer{index}" for index in range(len(place.of("fabric-peernode")))]
     planned_names = {
@@ -159,7 +167,9 @@ def _find_given_names(place: AdoptedNamespace, channels: Iterable[str], *, is_fo
     for chart, planned in planned_names.items():
         names |= given_names(planned, [release.name for release in place.of(chart)])
     names |= name_single("genesis", place.of("fabric-genesis"))
-    joins = {(join.text("peer.name", "peer0"), _joined_channel(join)): join for join in place.of("fabric-channel-join")}
+    joins = {
+        (join.text("peer.name", "peer0"), _read_joined_channel(join)): join for join in place.of("fabric-channel-join")
+    }
     for channel, peer in product(channels, peers):
         join = joins.get((names.get(peer, peer), channel))
         if join:
@@ -168,7 +178,7 @@ def _find_given_names(place: AdoptedNamespace, channels: Iterable[str], *, is_fo
 
 
 def _list_users(peers: Sequence[InstalledRelease]) -> Iterator[dict[str, object]]:
-    """The identities that the first peer's release enrols."""
+    """Yield the users that the first peer's release enrols."""
     for user in map(JsonView, peers[0].value("certs.users.usersList", ()) if peers else ()):
         if user.flag("identity"):
             attributes = {str(entry["key"]): str(entry["value"]) for entry in user.parts("attributes")}
@@ -176,7 +186,7 @@ def _list_users(peers: Sequence[InstalledRelease]) -> Iterator[dict[str, object]
 
 
 def _is_valid_user(user: Mapping[str, object]) -> bool:
-    """Whether a preset can describe this identity."""
+    """Return whether a user can be expressed in a preset."""
     try:
         FabricUser.model_validate(user)
     except ValueError:
@@ -185,17 +195,19 @@ def _is_valid_user(user: Mapping[str, object]) -> bool:
 
 
 def _list_unsupported_settings(place: AdoptedNamespace) -> Iterator[tuple[str, str]]:
-    """Users that a preset cannot have, and names with which channel updates would not find the organization."""
-    name = _organization_name(place)
+    """Yield (field, explanation) for users that a preset cannot express and for non-standard MSP IDs."""
+    name = _read_organization_name(place)
     users = [str(user["name"]) for user in _list_users(place.of("fabric-peernode")) if not _is_valid_user(user)]
     if users:
-        yield "fabric.users", f"a preset cannot describe {', '.join(users)}, so these users remain unchanged"
+        yield "fabric.users", f"these users cannot be expressed in a preset and are left unchanged: {', '.join(users)}"
     ids = {node.text("peer.localMspId") for node in place.of("fabric-peernode")}
     ids |= {node.text("orderer.localMspId") for node in place.of("fabric-orderernode")}
     other_ids = ", ".join(sorted(ids - {"", f"{name}MSP"}))
     if other_ids:
-        limit = f"bevel-tui can change this organization's channels only if its MSP is {name}MSP"
-        yield "name", f"its MSP is {other_ids}, but {limit}"
+        yield (
+            "name",
+            f"the organization's MSP ID is {other_ids}, but bevel-tui can only update its channels if the ID is {name}MSP",
+        )
 
 
 def _report_chaincodes(places: Sequence[AdoptedNamespace]) -> list[tuple[str, str]]:
@@ -204,4 +216,9 @@ def _report_chaincodes(places: Sequence[AdoptedNamespace]) -> list[tuple[str, st
     )
     if not release_names:
         return []
-    return [("platform.chaincodes", f"releases {', '.join(release_names)} stay unchanged; the preset has no chaincode")]
+    return [
+        (
+            "platform.chaincodes",
+            f"releases {', '.join(release_names)} are left unchanged; the preset does not include chaincodes",
+        )
+    ]

@@ -1,6 +1,7 @@
-"""What a deployment does to the chaincodes, and the changes that Fabric would refuse or ignore. Pure.
+"""Describe how a deployment affects the chaincodes, and refuse changes that Fabric would reject or ignore.
 
-Somebody can commit a definition without bevel-tui, so the user can overrule each refusal.
+The user can override each refusal, because a definition may have been committed without bevel-tui. This module does no
+I/O.
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ from bevel_tui.records.preset_problem import format_path
 
 
 def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
-    """The effects for all chaincodes. A refusal that several channels share is listed once."""
+    """Yield the effects of a deployment on all chaincodes.
+
+    A refusal that applies to several channels is reported once.
+    """
     positions = {chaincode.name: index for index, chaincode in enumerate(chaincodes(wanted))}
     effects: list[Effect] = []
     for place, chaincode in list_places(wanted):
@@ -33,46 +37,47 @@ def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: 
         effects += refusals or _describe_commit(chaincode, last)
     yield from dict.fromkeys(effects)
     yield from _find_removed_servers(past, recorded, wanted)
-    yield from _find_staying_definitions(past, recorded, wanted)
+    yield from _find_remaining_definitions(past, recorded, wanted)
 
 
-def _find_staying_definitions(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
+def _find_remaining_definitions(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
     wanted_places = dict(list_places(wanted))
     wanted_names = {chaincode.name for chaincode in chaincodes(wanted)}
     for place, chaincode in list_places(past.applied):
         is_running = chaincode.name in wanted_names or not chaincode.server_image
         if place in recorded and place not in wanted_places and is_running:
-            sentence = (
-                f"{chaincode.name} stays committed on channel {chaincode.channel}: Fabric cannot remove a chaincode"
-            )
+            sentence = f"{chaincode.name} remains committed on channel {chaincode.channel}, because Fabric cannot remove chaincodes"
             yield make_effect("definition-stays", chaincode.name, sentence, "warning")
 
 
 def _check_sequence(chaincode: Chaincode, committed: Definition, last: Definition, path: str) -> Iterator[Effect]:
-    """`last` is the definition that was tried last, which may be committed too."""
+    """Refuse a sequence number that Fabric would reject or ignore.
+
+    `last` is the most recently attempted definition, which may have been committed as well.
+    """
     name = chaincode.name
     sequence = committed.sequence
     if chaincode.source is not None or not sequence:
         return
     if chaincode.sequence < sequence:
-        reason = f"{name} is committed with sequence {sequence}, and Fabric accepts no older one; to return to earlier code, use sequence {sequence + 1}"
+        reason = f"{name} is already at sequence {sequence}, and Fabric rejects lower ones; to roll back the code, use sequence {sequence + 1}"
     elif chaincode.sequence > max(sequence, last.sequence) + 1:
-        reason = f"{name} is committed with sequence {sequence}, and Fabric accepts only the next one, {sequence + 1}"
+        reason = f"{name} is at sequence {sequence}, so the next definition must use sequence {sequence + 1}"
     elif chaincode.sequence == sequence and committed.version and define(chaincode).content != committed.content:
         reason = (
-            f"the version, policy, collections or initialization of {name} changed, which needs sequence {sequence + 1}"
+            f"changing the version, policy, collections or initialization of {name} requires sequence {sequence + 1}"
         )
     elif chaincode.sequence == sequence and committed.init and committed.init != chaincode.init:
-        reason = f"{name} is already initialized; to call its init function again, you need sequence {sequence + 1} and a new version"
+        reason = f"{name} is already initialized; to call its init function again, use sequence {sequence + 1} and a new version"
     else:
         return
     yield _make_risk(chaincode, path, sequence, chaincode.sequence, reason)
 
 
 def _check_package(chaincode: Chaincode, committed: Definition, path: str) -> Iterator[Effect]:
-    """The installation Job skips a version that the peer has."""
+    """Refuse a changed package with an unchanged version, because the install Job would skip it."""
     if chaincode.version == committed.version and committed.package not in {"", define(chaincode).package}:
-        reason = f"the code or the address of {chaincode.name} changed, which needs a new version and the next sequence"
+        reason = f"changing the code or address of {chaincode.name} requires a new version and the next sequence number"
         yield _make_risk(chaincode, path, committed.version, chaincode.version, reason)
 
 
@@ -89,7 +94,7 @@ def _check_collections(chaincode: Chaincode, committed: Definition, path: str) -
 def _check_policies(
     wanted: Network, chaincode: Chaincode, committed: Definition | None, index: int
 ) -> Iterator[Effect]:
-    """A committed definition may keep a policy that nobody can satisfy."""
+    """Refuse policies that cannot be satisfied, unless the committed definition already has the same problem."""
     chaincode = chaincode.model_copy(update={"channels": (chaincode.channel,)})
     known: set[str] = set()
     if committed is not None:
@@ -114,14 +119,16 @@ def _describe_commit(chaincode: Chaincode, last: Definition | None) -> Iterator[
     if last is not None and last.state == "unknown" and last.sequence and last.content != wanted.content:
         sentence = (
             f"an earlier run may have committed sequence {last.sequence} of {name} on channel {channel}; "
-            f"if it has, Fabric accepts only sequence {last.sequence + 1}"
+            f"if so, Fabric will only accept sequence {last.sequence + 1}"
         )
         yield make_effect("definition-unknown", name, sentence, "warning")
     if committed is not None and (committed.content == wanted.content or committed.sequence == wanted.sequence > 0):
         return
     number = f"sequence {wanted.sequence}" if wanted.sequence else f"version {wanted.version}"
-    call = f", and {chaincode.init[0]} is called" if chaincode.init and committed is None else ""
-    yield make_effect("definition-committed", name, f"{number} of {name} is committed on channel {channel}{call}")
+    sentence = f"{number} of {name} is committed on channel {channel}"
+    if chaincode.init and committed is None:
+        sentence += f", and {chaincode.init[0]} is called"
+    yield make_effect("definition-committed", name, sentence)
     if committed is not None:
         yield from _describe_upgrade(chaincode, committed)
 
@@ -131,12 +138,12 @@ def _describe_upgrade(chaincode: Chaincode, committed: Definition) -> Iterator[E
     channel = chaincode.channel
     if chaincode.init:
         sentence = (
-            f"{chaincode.init[0]} is called again, on the data that {name} has on channel {channel}; "
+            f"{chaincode.init[0]} is called again on the existing data of {name} on channel {channel}; "
             "to prevent this, remove `init` from the preset"
         )
         yield make_effect("first-call-repeated", name, sentence, "warning")
     if chaincode.external and chaincode.external.address:
-        sentence = f"calls of {name} fail unless the server at {chaincode.external.address} serves the new package"
+        sentence = f"calls to {name} will fail unless the server at {chaincode.external.address} serves the new package"
         yield make_effect("server-unchecked", name, sentence, "warning")
     if committed.version:
         yield from _describe_collections(chaincode, committed)
@@ -148,33 +155,35 @@ def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterat
         subject = f"collection {collection.name} of {chaincode.name}"
         old_holders = holders.get(collection.name)
         if old_holders is None:
-            sentence = f"{subject} is created for {', '.join(collection.organizations)}, and cannot be removed again"
+            sentence = f"{subject} is created for {', '.join(collection.organizations)} and can never be removed"
             yield make_effect("collection-created", collection.name, sentence)
             continue
         for name in collection.organizations:
             if name not in old_holders:
-                sentence = f"{name} gains {subject}, with the earlier private data that members of the channel store"
+                sentence = (
+                    f"{name} gains access to {subject}, including the private data that channel members already store"
+                )
                 yield make_effect("collection-gained", name, sentence, "warning")
         for name in old_holders:
             if name not in collection.organizations:
-                sentence = f"{name} loses {subject}: it gets no new private data, and keeps what its peers store"
+                sentence = f"{name} loses access to {subject}: it receives no new private data, but its peers keep what they have"
                 yield make_effect("collection-lost", name, sentence, "warning")
 
 
 def _find_removed_servers(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
-    """A committed chaincode stays on its channel, also without its servers."""
-    former = chaincodes(past.applied)
-    served = {chaincode.name for chaincode in (*chaincodes(past.deployed), *former) if chaincode.server_image}
+    """Warn about chaincodes that remain committed on a channel although their servers are removed."""
+    previous = chaincodes(past.applied)
+    served = {chaincode.name for chaincode in (*chaincodes(past.deployed), *previous) if chaincode.server_image}
     served &= {place.partition("/")[0] for place in recorded}
     wanted_chaincodes = {chaincode.name: chaincode for chaincode in chaincodes(wanted)}
-    staying = {organization.name for organization in wanted.organizations}
+    remaining = {organization.name for organization in wanted.organizations}
     for name in sorted(served):
         if name not in wanted_chaincodes:
-            sentence = f"calls of {name} will fail: it stays committed, but its servers are removed"
+            sentence = f"calls to {name} will fail: it remains committed, but its servers are removed"
             yield make_effect("calls-fail", name, sentence, "warning")
             continue
-        before = {member for chaincode in former if chaincode.name == name for member in chaincode.organizations}
-        without = sorted(before & staying - set(wanted_chaincodes[name].organizations))
-        if without:
-            sentence = f"calls of {name} will fail at the peers of {', '.join(without)}, whose server is removed"
+        before = {member for chaincode in previous if chaincode.name == name for member in chaincode.organizations}
+        removed_from = sorted(before & remaining - set(wanted_chaincodes[name].organizations))
+        if removed_from:
+            sentence = f"calls to {name} will fail on the peers of {', '.join(removed_from)}, whose chaincode server is removed"
             yield make_effect("calls-fail", name, sentence, "warning")

@@ -1,4 +1,4 @@
-"""Rules for Fabric's chaincodes: channels, approvals, policies, collections, and texts that the charts' scripts search for."""
+"""Validate the chaincodes in a Fabric preset: their channels, approvals, policies, collections and names."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import UNUSABLE, PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
-#: the way on for a collection whose organizations leave
+#: the remedy for a collection whose organizations leave the channel
 KEEP_COLLECTION = (
-    "Fabric cannot remove a collection; if its organizations leave the channel, give it to one that stays, "
-    "which gets none of their private data"
+    "Fabric cannot remove a collection; if its members leave the channel, assign it to a remaining organization, "
+    "which won't receive their private data"
 )
 
 
 def check_approvers(network: Network) -> Iterator[PresetProblem]:
-    """A chaincode needs an existing channel and the approval of a majority of its participants."""
+    """Check that each chaincode's channels exist and that a majority of their participants approve it."""
     participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
     for i, chaincode in enumerate(names.chaincodes(network)):
         path: YamlPath = ("platform", "chaincodes", i)
@@ -39,8 +39,8 @@ def check_approvers(network: Network) -> Iterator[PresetProblem]:
                 yield error(
                     "chaincode-majority",
                     (*path, "organizations"),
-                    f"{len(approvers)} of the {len(participants)} participants in {channel} cannot commit "
-                    f"{chaincode.name}: more than half of all participants must approve it",
+                    f"{chaincode.name} is approved by only {len(approvers)} of the {len(participants)} participants "
+                    f"in {channel}; committing it requires more than half",
                 )
 
 
@@ -61,7 +61,7 @@ def _check_members(
     participants_by_channel: Mapping[str, Sequence[str]],
     path: YamlPath,
 ) -> Iterator[PresetProblem]:
-    """Each member must be listed once, and participate in one of the channels."""
+    """Check that each member is listed only once and participates in at least one of the channels."""
     participants = {name for channel in channels for name in participants_by_channel[channel]}
     listed: set[str] = set()
     for j, member in enumerate(members):
@@ -77,7 +77,7 @@ def _check_members(
 
 
 def check_collections(network: Network) -> Iterator[PresetProblem]:
-    """Collections have unique names. Fabric refuses a collection with an organization that is not in the channel."""
+    """Check that collections have unique names and only list channel participants, as Fabric requires."""
     participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
     for i, chaincode in enumerate(names.chaincodes(network)):
         for j, collection in enumerate(chaincode.collections):
@@ -96,13 +96,16 @@ def check_collections(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_policies(network: Network) -> Iterator[PresetProblem]:
-    """The peers that run a chaincode must be able to satisfy its policies."""
+    """Check that the peers that run a chaincode can satisfy its endorsement policies."""
     for i, chaincode in enumerate(names.chaincodes(network)):
         yield from find_policy_problems(network, chaincode, ("platform", "chaincodes", i))
 
 
 def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath) -> Iterator[PresetProblem]:
-    """The problems in the policies of one of `names.chaincodes`. A running network may keep the errors among them."""
+    """Yield the problems in the endorsement policies of a chaincode from `names.chaincodes`.
+
+    The errors are tolerated in a running network that has already committed the policy.
+    """
     texts = {(*path, "endorsement"): chaincode.endorsement}
     texts |= {(*path, "collections", j, "endorsement"): one.endorsement for j, one in enumerate(chaincode.collections)}
     for here, text in texts.items():
@@ -111,7 +114,7 @@ def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath)
         try:
             policy = parse_policy(text)
         except ValueError as problem:
-            yield error(UNUSABLE, here, f"the policy {text} of chaincode {chaincode.name} is not valid: {problem}")
+            yield error(UNUSABLE, here, f"chaincode {chaincode.name} has an invalid policy, {text}: {problem}")
             continue
         for definition in names.split_by_channel(network, chaincode):
             if definition.organizations:
@@ -124,23 +127,23 @@ def _check_policy(network: Network, policy: Policy, definition: Chaincode, path:
     for principal in dict.fromkeys(policy.list_principals()):
         if principal.msp not in msps:
             reasons.append(
-                f"no organization that runs it has the MSP id {principal.msp}{suggest_word(principal.msp, msps)}"
+                f"no organization that runs it has the MSP ID {principal.msp}{suggest_word(principal.msp, msps)}"
             )
         elif not can_endorse(principal):
             reasons.append(f"no peer has the role {principal.role}; did you mean `{principal.msp}.peer`?")
     subject = f"the policy of chaincode {definition.name} on channel {definition.channel}"
     if not policy.is_satisfied_by(msps):
-        for reason in reasons or ["it needs more signatures than it lists"]:
+        for reason in reasons or ["it requires more signatures than it lists"]:
             yield error(UNUSABLE, path, f"no transaction can satisfy {subject}: {reason}")
         return
     for reason in reasons:
-        yield warning("chaincode-policy", path, f"a part of {subject} is never satisfied: {reason}")
+        yield warning("chaincode-policy", path, f"part of {subject} can never be satisfied: {reason}")
 
 
 def check_names(network: Network) -> Iterator[PresetProblem]:
-    """Names of chaincodes must be unique, and no ``<name>_<version>`` may contain another.
+    """Check that chaincode names are unique and that no ``<name>_<version>`` label contains another.
 
-    Jobs and servers are named after the chaincode, without the channel. The approval script finds the package with
+    Jobs and servers are named after the chaincode without its channel, and the approval script finds the package with
     grep. [fabric-chaincode-approve/templates/approve_chaincode.yaml]
     """
     all_chaincodes = names.chaincodes(network)
@@ -166,7 +169,7 @@ def check_names(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_kinds(network: Network) -> Iterator[PresetProblem]:
-    """Some settings are only for chaincodes that run as servers, and others only for those that peers build."""
+    """Check the settings that depend on whether a chaincode runs as a server or is built by the peers."""
     for i, chaincode in enumerate(names.chaincodes(network)):
         yield from _check_external(network, chaincode, ("platform", "chaincodes", i))
 

@@ -1,7 +1,8 @@
-"""What a deployment does to the channels of a running Fabric network, and the changes that they do not support. Pure.
+"""Describe how a deployment affects the channels of a running Fabric network, and refuse unsupported changes.
 
-Members and orderers join and leave through updates of channel configurations (`channel_members`). Somebody can also
-update a channel without bevel-tui, so the user can overrule each refusal that rests on the record of a channel.
+Members and orderers join and leave through channel configuration updates (see `channel_members`). A channel may also
+have been updated without bevel-tui, so the user can override any refusal that is based on the channel's recorded state.
+This module does no I/O.
 """
 
 from __future__ import annotations
@@ -54,9 +55,9 @@ _ORDERERS_OF_CHANNELS = (
 
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """The refusals, then what happens to the channels and the chaincodes."""
+    """Yield the refused changes, followed by the deployment's effects on the channels and chaincodes."""
     facts = read_facts(past)
-    (planned, planner) = plan_changes(past, wanted)
+    planned, planner = plan_changes(past, wanted)
     manual_changes = find_manual_changes(past, wanted)
     yield from check_version(past, wanted)
     yield from check_state_database(past, wanted)
@@ -76,7 +77,7 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(past, one))
     yield from _describe_channels(past, planned, wanted)
     if has_system_channel(wanted):
-        yield from _describe_kept_consenters(past, wanted)
+        yield from _describe_remaining_consenters(past, wanted)
     yield from _describe_batches(past, wanted)
     yield from _check_users(past, facts, wanted)
     yield from list_chaincode_effects(past, facts.definitions, wanted)
@@ -87,34 +88,40 @@ def _make_refusal(channel: str, code: str, before: str, after: str, reason: str)
 
 
 def _check_msp_ids(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
-    """An id stays with its organization. The preset of an adopted one may come to state the id that it has."""
-    former_ids = {**facts.msp_ids, **list_stated_ids(past.applied)}
+    """Refuse to change an organization's MSP ID or to give it to another organization.
+
+    An adopted organization is exempt from the first rule, so that its preset can be corrected to the ID it really has.
+    """
+    previous_ids = {**facts.msp_ids, **list_stated_ids(past.applied)}
     ids = list_stated_ids(wanted)
     with_keys = list_organizations_with_keys(past)
     known_names = with_keys | {update.organization for update in facts.updates}
-    owners = {find_msp_id(former_ids, name): name for name in sorted(known_names)}
+    owners = {find_msp_id(previous_ids, name): name for name in sorted(known_names)}
     for index, organization in enumerate(wanted.organizations):
         name = organization.name
         path = f"organizations[{index}].fabric.msp_id"
-        former = find_msp_id(former_ids, name)
+        previous = find_msp_id(previous_ids, name)
         msp = find_msp_id(ids, name)
-        if name in with_keys and former != msp and organization.state == "new":
+        if name in with_keys and previous != msp and organization.state == "new":
             yield Effect(
-                path, former, msp, "found", GENESIS, f"the channels and their blocks identify {name} by this id"
+                path, previous, msp, "found", GENESIS, f"the channels and their blocks identify {name} by this ID"
             )
         elif owners.get(msp, name) != name:
-            yield Effect(path, "none", msp, "found", GENESIS, f"the channels' blocks identify {owners[msp]} by this id")
+            yield Effect(path, "none", msp, "found", GENESIS, f"existing blocks already use this ID for {owners[msp]}")
 
 
 def _check_users(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
-    """A certificate keeps its rights until it is revoked, and a revocation cannot be undone."""
-    former_users = {organization.name: list_users(organization) for organization in past.deployed.organizations}
+    """Yield the effects of revoking users.
+
+    A certificate keeps its permissions until it is revoked, which is permanent.
+    """
+    previous_users = {organization.name: list_users(organization) for organization in past.deployed.organizations}
     unmanaged = sorted(facts.participants.keys() - {channel.name for channel in channels(wanted)})
     for organization in wanted.organizations:
         if not organization.managed or organization.state != "new":
             continue
         name = organization.name
-        revocations = list(_describe_revocations(organization, former_users.get(name, {})))
+        revocations = list(_describe_revocations(organization, previous_users.get(name, {})))
         if not revocations:
             continue
         yield from revocations
@@ -127,18 +134,23 @@ def _check_users(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -
             yield make_effect("revocation-incomplete", name, sentence, "warning")
 
 
-def _describe_revocations(organization: Organization, former: Mapping[str, Mapping[str, str]]) -> Iterator[Effect]:
+def _describe_revocations(organization: Organization, previous: Mapping[str, Mapping[str, str]]) -> Iterator[Effect]:
     name = organization.name
     users = list_users(organization)
-    for user, attributes in former.items():
+    for user, attributes in previous.items():
         if users.get(user) != attributes:
-            fate = "gets new keys with other attributes" if user in users else "loses access"
-            sentence = f"user {user} of {name} {fate}: its current certificates are revoked"
+            if user in users:
+                sentence = f"user {name}/{user} gets new keys and attributes, and its current certificates are revoked"
+            else:
+                sentence = f"user {name}/{user} loses access: its current certificates are revoked"
             yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}")
 
 
 def _check_orderer_counts(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
-    """Channel updates can add and remove orderers only for organizations that have some already (2.5)."""
+    """Refuse changes to the number of orderers that a channel update cannot make.
+
+    Updates require Fabric 2.5, and only work for organizations that already run orderers.
+    """
     owners_by_channel = _list_consenter_owners(facts, wanted)
     founding_owners = [owner_of(orderer) for orderer in list_orderers(past.founding)]
     for index, organization in enumerate(wanted.organizations):
@@ -151,7 +163,7 @@ def _check_orderer_counts(past: PermanentFacts, facts: ChannelHistory, wanted: N
         if can_update and name in founding_owners:
             for channel, owners in owners_by_channel.items():
                 if name not in owners:
-                    reason = f"{name} has left the orderers of {channel}, and can take part again only with peers"
+                    reason = f"{name} no longer runs orderers for {channel} and can only rejoin with peers"
                     yield _make_refusal(channel, "orderers-left", "0 orderers", str(count), reason)
         elif count or name in list_organizations_with_keys(past):
             reason = _ORDERERS_OF_SYSTEM_CHANNEL if has_system_channel(wanted) else _ORDERERS_OF_CHANNELS
@@ -161,7 +173,10 @@ def _check_orderer_counts(past: PermanentFacts, facts: ChannelHistory, wanted: N
 
 
 def _list_consenter_owners(facts: ChannelHistory, wanted: Network) -> dict[str, list[str]]:
-    """The organization of each consenter, by channel: for the preset's existing channels, or else for all."""
+    """Return the organization of each consenter, by channel.
+
+    Only the preset's channels are included, unless none of them exists yet, in which case all recorded channels are.
+    """
     names = [channel.name for channel in channels(wanted) if channel.name in facts.consenters] or [*facts.consenters]
     owners = {name: [owner_of(orderer) for orderer in facts.list_consenters(name)] for name in names}
     for update in facts.updates:
@@ -174,7 +189,7 @@ def _list_consenter_owners(facts: ChannelHistory, wanted: Network) -> dict[str, 
 def _check_member_keys(
     past: PermanentFacts, members: Sequence[str], channel: str, wanted: Sequence[str]
 ) -> Iterator[Effect]:
-    """An organization that a channel still contains cannot return with new keys."""
+    """Refuse to let an organization rejoin with new keys while the channel still has its old certificates."""
     for name in sorted({*wanted} & {*members} - list_organizations_with_keys(past)):
         reason = (
             f"{name} left the network, but {channel} still has its old certificates: use a different name for the "
@@ -184,11 +199,11 @@ def _check_member_keys(
 
 
 def _check_consortium(past: PermanentFacts, channel: str, participants: Sequence[str]) -> Iterator[Effect]:
-    """2.2: a new channel can contain only members of the system channel's consortium."""
-    lacking = [name for name in participants if name not in channels(past.founding)[0].participants]
-    if lacking:
+    """Refuse a new Fabric 2.2 channel that has participants outside the system channel's consortium."""
+    outsiders = [name for name in participants if name not in channels(past.founding)[0].participants]
+    if outsiders:
         reason = (
-            f"{', '.join(lacking)} joined after the genesis was created: with Fabric 2.2, a new channel can include "
+            f"{', '.join(outsiders)} joined after the genesis was created: with Fabric 2.2, a new channel can include "
             "only members of the system channel's consortium. Create the channel with only consortium members, "
             "then add the other organizations"
         )
@@ -196,29 +211,35 @@ def _check_consortium(past: PermanentFacts, channel: str, participants: Sequence
 
 
 def _describe_unsigned(past: PermanentFacts, unsigned: UnsignedUpdate) -> Iterator[Effect]:
-    """A join without a majority is refused. A removal is left out, and the run that asks for it says so."""
+    """Yield the effect of an update that cannot be signed by a majority.
+
+    A join is refused. A removal is skipped, with a warning in the run that requests it.
+    """
     update = unsigned.update
     voters = ", ".join(unsigned.voters)
     name = update.organization
     channel = update.channel
-    signers = ", ".join(update.signers) or "nobody"
-    lack = f"{count_majority(len(unsigned.voters))} of {voters} must sign, and only {signers} can"
+    required = count_majority(len(unsigned.voters))
+    if update.signers:
+        shortfall = f"{required} of {voters} must sign, but only {', '.join(update.signers)} can"
+    else:
+        shortfall = f"{required} of {voters} must sign, but none of them can"
     if update.joins:
         reason = (
-            f"{update.orderer or name} cannot join: {lack}. The configuration also lists organizations that left without a "
+            f"{update.orderer or name} cannot join: {shortfall}. The configuration still lists organizations that left without a "
             "channel update. Create another channel"
         )
         yield _make_refusal(channel, "too-few-signers", voters, f"with {update.orderer or name}", reason)
     elif name not in past.joined and past.is_complete:
-        return  # it left in an earlier run
+        return  # the organization left in an earlier run
     elif update.orderer and f"{name}/{update.orderer}" in list_orderers(past.applied):
         sentence = (
-            f"{update.orderer} of {name} stays a consenter of channel {channel} and counts as failed: {lack}. "
-            "The channel's orderers cannot change again"
+            f"{name}/{update.orderer} remains a consenter of channel {channel} and counts as down: {shortfall}. "
+            "The channel's orderers can no longer be changed"
         )
         yield make_effect("consenter-stays", name, sentence, "warning")
     elif not update.orderer and any(c.name == channel and name in c.participants for c in channels(past.applied)):
-        sentence = f"{name} stays in channel {channel}, and its keys stay valid there: {lack}. No new organization can join the channel afterwards"
+        sentence = f"{name} remains in channel {channel} with valid keys: {shortfall}. No new organization can join the channel afterwards"
         yield make_effect("member-stays", name, sentence, "warning")
 
 
@@ -230,31 +251,33 @@ def _describe_channels(past: PermanentFacts, planned: ChannelHistory, wanted: Ne
         )
     for channel in channels(past.applied):
         if channel.name not in names and channel.name in planned.participants:
-            sentence = f"bevel-tui no longer manages channel {channel.name}; its orderers and peers keep it"
+            sentence = f"bevel-tui no longer manages channel {channel.name}; it remains on its orderers and peers"
             yield make_effect("channel-unmanaged", channel.name, sentence, "warning")
     for update in planned.updates:
         if update.state != "done" and update.channel in names:
             yield _describe_update(update)
 
 
-def _describe_kept_consenters(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    staying = {organization.name for organization in wanted.organizations}
+def _describe_remaining_consenters(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    remaining = {organization.name for organization in wanted.organizations}
     for orderer in list_orderers(past.applied):
-        owner, _, name = orderer.partition("/")
-        if owner not in staying:
-            sentence = f"{name} of {owner} stays a consenter and counts as failed: Fabric 2.2 keeps its orderers"
+        owner = owner_of(orderer)
+        if owner not in remaining:
+            sentence = f"{orderer} remains a consenter and counts as down: orderers cannot be removed with Fabric 2.2"
             yield make_effect("consenter-stays", owner, sentence, "warning")
 
 
 def _describe_batches(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    former = {channel.name: channel.batch or Batch() for channel in channels(past.deployed)}
+    previous = {channel.name: channel.batch or Batch() for channel in channels(past.deployed)}
     for channel in channels(wanted):
-        settings = dict(channel.batch or Batch()).items() if channel.name in former else ()
+        settings = dict(channel.batch or Batch()).items() if channel.name in previous else ()
         changes = [
-            f"{name} {value}" for name, value in settings if value not in (None, getattr(former[channel.name], name))
+            f"{name} {value}" for name, value in settings if value not in (None, getattr(previous[channel.name], name))
         ]
         if changes:
-            sentence = f"channel {channel.name} gets the batch settings {', '.join(changes)}; no node restarts"
+            sentence = (
+                f"the batch settings of channel {channel.name} change to {', '.join(changes)}; no restart is needed"
+            )
             yield make_effect("batch-changes", channel.name, sentence)
 
 
@@ -263,16 +286,19 @@ def _describe_update(update: Update) -> Effect:
     channel = update.channel
     orderer = update.orderer
     if orderer and update.joins:
-        return make_effect("consenter-joins", name, f"{orderer} of {name} becomes a consenter of channel {channel}")
+        return make_effect("consenter-joins", name, f"{name}/{orderer} becomes a consenter of channel {channel}")
     if orderer:
-        return make_effect("consenter-leaves", name, f"{orderer} of {name} leaves the consenters of channel {channel}")
+        return make_effect("consenter-leaves", name, f"{name}/{orderer} is removed as a consenter of channel {channel}")
     if update.joins:
         return make_effect("member-joins", name, f"{name} joins channel {channel} and can read its history")
     return make_effect("member-leaves", name, f"{name} leaves channel {channel}")
 
 
 def bound(past: PermanentFacts, organization: str) -> str | None:
-    """An organization cannot move while channels contain its certificates. They are valid only for its present place."""
+    """Return why an organization cannot be moved, or None if it can.
+
+    Its certificates are only valid for its current location, so it cannot move while a channel contains them.
+    """
     facts = read_facts(past)
     names = [
         channel.name
@@ -288,7 +314,7 @@ def bound(past: PermanentFacts, organization: str) -> str | None:
 
 
 def check_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """A network always keeps or never gets a system channel."""
+    """Refuse a version change that would add or remove the system channel."""
     if has_system_channel(past.founding) != has_system_channel(wanted):
         old_version, new_version = (read_version(network).rpartition(".")[0] for network in (past.founding, wanted))
         reason = "Fabric 2.2 manages its channels with a system channel, which later versions do not have; Bevel has no chart that removes the system channel"
@@ -296,8 +322,8 @@ def check_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
 
 
 def check_state_database(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """A peer cannot change its database, and all peers of a channel must have the same kind."""
+    """Refuse to change the state database: a peer cannot switch, and all peers of a channel must use the same kind."""
     old_database, new_database = map(read_state_database, (past.founding, wanted))
     if old_database != new_database:
-        reason = "the peers' volumes contain the state in this database, and a chaincode's queries depend on it"
+        reason = "the peers store their state in this database, and chaincode queries depend on it"
         yield Effect("platform.state_database", old_database, new_database, "found", GENESIS, reason)

@@ -1,11 +1,12 @@
-"""Members and orderers of Fabric channels, and the updates that change them. Pure.
+"""Track the members and orderers of Fabric channels, and plan the configuration updates that change them.
 
-A channel's configuration contains its members and its orderers. The policy for changes of both is ``MAJORITY
-Admins``: more than half of the members, or of the orderer organizations, must sign an update. Organizations that no
-longer answer count, too. Each update is stored with its signers, because the next one starts from its result.
+A channel's configuration lists its members and its orderers. Both are governed by the ``MAJORITY Admins`` policy, so
+more than half of the members (or of the orderer organizations) must sign an update. Organizations that are no longer
+responding still count towards the total. Each update is recorded with its signers, because the next update builds on
+its result.
 
-The Jobs of an update do nothing if the configuration is as wanted. So an update with an unknown result counts as done:
-both its repetition and its opposite are safe.
+An update's Jobs do nothing if the configuration is already as desired. An update with an unknown result can therefore
+be treated as done, since it is safe both to repeat and to reverse. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -19,22 +20,22 @@ from bevel_tui.platforms.common.shared_names import HELM_RELEASE, shorten_name
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, orderer_name
 from bevel_tui.records.network import Network
 
-#: participants or orderers of each channel at its creation
+#: the participants or orderers that each channel was created with
 NamesByChannel = Mapping[str, tuple[str, ...]]
 
-#: ``planned``: the present run makes the change. ``prepared``: some of its releases exist, but the ledger is unchanged
+#: ``planned``: the current run makes the change. ``prepared``: some of its releases exist, but the ledger is unchanged
 State = Literal["planned", "prepared", "unknown", "done"]
-#: the consenters by their keys, and the organizations of two groups by their MSP ids
+#: a list in a channel's configuration. Consenters are listed by key, and the two groups list their organizations by MSP
+#: ID
 ListedPart = Literal["consenters", "Application", "Orderer"]
 
 
 @dataclass(frozen=True, slots=True)
 class Update:
-    """An organization that joins or leaves an existing channel with the `number`-th update of the channel. With
-    `orderer`, it is about this orderer's release.
+    """A channel configuration update that adds or removes an organization, or one of its orderers if `orderer` is set.
 
-    The `signers` sign in order, and the last one submits the update. Until it is done, it keeps the update about the
-    same subject that it `replaces`.
+    `number` counts the updates of the channel, and `orderer` is a release name. The `signers` sign in order, and the
+    last one submits the update. Until the update is done, `replaces` holds the previous update with the same subject.
     """
 
     channel: str
@@ -48,51 +49,54 @@ class Update:
 
     @property
     def release(self) -> str:
-        """The name of its release in the namespace of each signer."""
+        """The name of the update's release in each signer's namespace."""
         suffix = f"-update-{self.number}"
         return shorten_name(self.channel, HELM_RELEASE - len(suffix)) + suffix
 
     @property
     def subject(self) -> tuple[str, str, str]:
-        """Only the last update about a subject is stored."""
+        """The channel, organization and orderer that the update affects.
+
+        Only the latest update per subject is stored.
+        """
         return self.channel, self.organization, self.orderer
 
 
 @dataclass(frozen=True, slots=True)
 class UnsignedUpdate:
-    """An update without a majority: more than half of `voters` must sign, and only its signers can."""
+    """An update that is short of signatures: more than half of `voters` must sign, but only `update.signers` can."""
 
     update: Update
     voters: tuple[str, ...]
 
 
 def name_list(channel: str, part: ListedPart) -> str:
-    """The name of a part of a channel's configuration in `LedgerLists.members`."""
+    """Return the key of a channel's consenters or group in `LedgerLists.members`."""
     return f"{channel}/{part}"
 
 
 @dataclass(frozen=True, slots=True)
 class ManualChanges:
-    """The organizations that somebody has added to a group of a channel, or removed from it, without bevel-tui."""
+    """The organizations that were added to or removed from a channel's group without bevel-tui."""
 
     added: tuple[str, ...] = ()
     removed: tuple[str, ...] = ()
 
 
 def members_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
-    """The organizations in a channel's configuration."""
+    """Return the member organizations of a channel after applying the updates."""
     changes = ((u.organization, u.joins) for u in updates if u.channel == channel and not u.orderer)
     return _apply_changes(made.get(channel, ()), changes)
 
 
 def consenters_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
-    """The orderers in a channel's configuration, in the same format as `list_orderers`."""
+    """Return the orderers of a channel after applying the updates, as ``organization/release``."""
     changes = ((f"{u.organization}/{u.orderer}", u.joins) for u in updates if u.channel == channel and u.orderer)
     return _apply_changes(made.get(channel, ()), changes)
 
 
-def _apply_changes(first_names: Iterable[str], changes: Iterable[tuple[str, bool]]) -> tuple[str, ...]:
-    names = dict.fromkeys(first_names)
+def _apply_changes(initial_names: Iterable[str], changes: Iterable[tuple[str, bool]]) -> tuple[str, ...]:
+    names = dict.fromkeys(initial_names)
     for name, joins in changes:
         if joins:
             names[name] = None
@@ -102,7 +106,7 @@ def _apply_changes(first_names: Iterable[str], changes: Iterable[tuple[str, bool
 
 
 def list_orderers(network: Network) -> tuple[str, ...]:
-    """All orderers of a network as ``organization/release``."""
+    """Return all orderers of a network as ``organization/release``."""
     return tuple(
         f"{organization.name}/{organization.release_names.get(name, name)}"
         for organization in network.organizations
@@ -112,27 +116,31 @@ def list_orderers(network: Network) -> tuple[str, ...]:
 
 
 def owner_of(orderer: str) -> str:
-    """The organization of one of `list_orderers`."""
+    """Return the organization part of an ``organization/release`` orderer name."""
     return orderer.partition("/")[0]
 
 
 def list_ordering_organizations(channel: str, made: NamesByChannel, updates: Sequence[Update]) -> tuple[str, ...]:
-    """The organizations in a channel's group of orderers. One leaves the group with its last consenter."""
+    """Return the organizations in a channel's Orderer group.
+
+    An organization leaves the group with its last consenter.
+    """
     owners = {owner_of(name) for name in consenters_of_channel(channel, made, updates)}
     return tuple(name for name in dict.fromkeys(map(owner_of, made.get(channel, ()))) if name in owners)
 
 
 def withdraw_update(update: Update) -> tuple[Update, ...]:
-    """What the record contains instead of an update that has not happened."""
+    """Return what to record in place of an update that was never applied: the update it replaced, if any."""
     return () if update.replaces is None else (update.replaces,)
 
 
 class UpdatePlanner:
-    """Adds the updates that give the channels the members and orderers of a network.
+    """Plans the updates that bring the channels' members and orderers in line with a network.
 
-    `leaving` are organizations outside the network that still sign. `returning` have new keys, so a channel that lists
-    them needs them again. `used_numbers` are the highest numbers of withdrawn updates, whose releases may still exist.
-    `manual_changes` correct the voters, by `name_list`.
+    - `leaving`: organizations that are no longer in the network but can still sign.
+    - `returning`: organizations with new keys, which must be added again even if a channel already lists them.
+    - `used_numbers`: the highest number of a withdrawn update per channel, because its releases may still exist.
+    - `manual_changes`: corrections to the lists of voters, keyed by `name_list`.
     """
 
     def __init__(
@@ -147,40 +155,43 @@ class UpdatePlanner:
         self._manual_changes = manual_changes or {}
         self.updates: list[Update] = []
         self.unsigned: list[UnsignedUpdate] = []
-        #: prepared updates that the network does not need any more
+        #: prepared updates that are no longer needed
         self.withdrawn: list[Update] = []
         self._network = network
         self._leaving = leaving
         self._returning = returning
         self._used_numbers = used_numbers or {}
-        self._staying = {organization.name: organization for organization in network.organizations}
+        self._remaining = {organization.name: organization for organization in network.organizations}
         for update in updates:
-            can_end = all(name in self._staying or name in leaving for name in update.signers)
-            if update.state == "prepared" or (update.state == "unknown" and not can_end):
+            can_finish = all(name in self._remaining or name in leaving for name in update.signers)
+            if update.state == "prepared" or (update.state == "unknown" and not can_finish):
                 self.withdrawn.append(update)
                 self.updates += withdraw_update(update)
             else:
                 self.updates.append(update)
 
     def plan_members(self, made: NamesByChannel) -> None:
-        """Removals come first, because fewer signatures are necessary afterwards. Channels outside `made` need none."""
+        """Plan the updates that add and remove members of the existing channels, which are those in `made`.
+
+        Removals come first, because they reduce the number of signatures that later updates need.
+        """
         for channel in channels(self._network):
             if channel.name not in made:
                 continue
-            wanted = [name for name in channel.participants if name in self._staying]
+            wanted = [name for name in channel.participants if name in self._remaining]
             present = members_of_channel(channel.name, made, self.updates)
             changes = [(name, False) for name in present if name not in wanted]
             changes += [(name, True) for name in wanted if name not in present or name in self._returning]
             for name, joins in changes:
                 others = [member for member in members_of_channel(channel.name, made, self.updates) if member != name]
-                # an organization that leaves signs last, so that others decide if possible
+                # the departing organization comes last, so that it only signs if the others have no majority
                 self._add(Update(channel.name, 0, name, joins, ()), others if joins else [*others, name])
 
     def plan_orderers(self, made: NamesByChannel) -> None:
-        """Change one consenter at a time, as Raft requires.
+        """Plan the updates that add and remove orderers, one consenter at a time as Raft requires.
 
-        Only organizations in the channel's group of orderers can get more. Fabric 2.2 gets no updates, because its
-        system channel would need them, too.
+        Only organizations that are already in the channel's Orderer group can add orderers. Nothing is planned for
+        Fabric 2.2, where the system channel would have to be updated as well.
         """
         if has_system_channel(self._network):
             return
@@ -191,7 +202,8 @@ class UpdatePlanner:
                 owner, _, orderer = name.partition("/")
                 group = list_ordering_organizations(channel.name, made, self.updates)
                 others = [other for other in group if other != owner]
-                # the owner has the orderer's certificate and signs for its addresses; it never submits its own removal
+                # the owner signs first: it has the orderer's certificate, must sign for its addresses, and never
+                # submits its own removal
                 self._add(Update(channel.name, 0, owner, joins, (), orderer), [owner, *others])
 
     def _list_orderer_changes(self, channel: str, made: NamesByChannel) -> list[tuple[str, bool]]:
@@ -202,21 +214,24 @@ class UpdatePlanner:
                 owners.add(update.organization)
         wanted = [name for name in list_orderers(self._network) if owner_of(name) in owners]
         changes = [(name, True) for name in wanted if name not in present]
-        changes += [(name, False) for name in present if name not in wanted and owner_of(name) in self._staying]
-        # the Jobs of an organization that leaves use its first orderer, which therefore goes last
-        return changes + [(name, False) for name in reversed(present) if owner_of(name) not in self._staying]
+        changes += [(name, False) for name in present if name not in wanted and owner_of(name) in self._remaining]
+        # a departing organization's Jobs use its first orderer, so that orderer is removed last
+        return changes + [(name, False) for name in reversed(present) if owner_of(name) not in self._remaining]
 
     def _choose_signers(self, voters: Sequence[str]) -> tuple[str, ...]:
-        """A majority of the voters, or else all that can sign."""
+        """Return a majority of the voters, or all who can sign if there are too few."""
         needed = count_majority(len(voters))
-        signers = [name for name in voters if name in self._staying]
-        # other operators do not plan the Jobs of an organization that their preset lacks
-        if len(signers) < needed and all(self._staying[name].managed for name in signers):
-            signers = [name for name in voters if name in self._staying or name in self._leaving]
+        signers = [name for name in voters if name in self._remaining]
+        # other operators don't plan Jobs for an organization that is missing from their preset
+        if len(signers) < needed and all(self._remaining[name].managed for name in signers):
+            signers = [name for name in voters if name in self._remaining or name in self._leaving]
         return tuple(signers[:needed])
 
     def _add(self, update: Update, voters: Sequence[str]) -> None:
-        """Add an update with its signers. Without a majority, a join is still tried: the record may be wrong."""
+        """Choose the signers of an update and add it to the plan.
+
+        A join is attempted even without a majority, because the recorded membership may be out of date.
+        """
         group = name_list(update.channel, "Orderer" if update.orderer else "Application")
         changes = self._manual_changes.get(group, ManualChanges())
         voters = [*(name for name in voters if name not in changes.removed), *changes.added]
@@ -232,7 +247,7 @@ class UpdatePlanner:
         self.updates.append(update)
 
     def _choose_number(self, update: Update) -> int:
-        """The number of the same prepared update, whose signatures are still valid, or else a new one."""
+        """Return an update's number, reusing that of an identical prepared update whose signatures are still valid."""
         last = max((other.number for other in self.updates if other.channel == update.channel), default=0)
         for prepared in self.withdrawn:
             if prepared.number > last and prepared == replace(update, number=prepared.number):

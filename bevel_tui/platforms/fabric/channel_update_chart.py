@@ -1,10 +1,11 @@
-"""A chart of bevel-tui that updates a channel's configuration. Bevel does this with playbooks in a CLI pod.
+"""bevel-tui's own chart for updating a channel's configuration, which Bevel does with playbooks in a CLI pod.
 
-Each signing organization has a Job. The first Job reads the configuration from an orderer and creates the update.
-Each Job verifies the update before it signs. All but the last pass it on in a ConfigMap, and the last one submits it.
-Only the envelope with signatures and certificates leaves a namespace; it contains nothing private. The commands are
-those of Bevel's playbooks (new_organization/create_block, config_block/sign_and_update, delete_org_script). The image
-is that of fabric-channel-join, which contains ``configtxlator`` and ``jq``.
+Each signing organization runs a Job. The first Job fetches the configuration from an orderer and creates the update,
+and every Job verifies the update before signing it. The last Job submits the update, while the others pass it on in a
+ConfigMap. Only the envelope with its signatures and certificates leaves a namespace, and it contains nothing private.
+
+The commands come from Bevel's playbooks (new_organization/create_block, config_block/sign_and_update,
+delete_org_script). The image is the one that fabric-channel-join uses, which includes ``configtxlator`` and ``jq``.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from bevel_tui.records.steps import ReleaseStep
 
 CHART = "bevel-channel-update"
 VERSION = "1.0.0"
-#: data key of the ConfigMaps with an update, and its value if there is nothing left to do
+#: the ConfigMap key that holds an update, and the value it has when there is nothing left to do
 UPDATE_KEY = "update_base64"
 NOTHING = "none"
 
@@ -32,7 +33,7 @@ behaviours = {
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """All objects of the chart."""
+    """Return all Kubernetes objects of a channel update release."""
     chart = FabricChart(step)
     release = chart.release
     namespace = chart.namespace
@@ -73,7 +74,10 @@ def _find_subject(chart: FabricChart) -> str:
 
 
 def _list_inputs(chart: FabricChart) -> list[MutableObject]:
-    """The volume with the update so far, or with what describes the newcomer. Its name is also its path."""
+    """Return the Job's input volume, if any: the partly signed update, or the new member's definition or certificate.
+
+    The volume is mounted at a path that matches its name.
+    """
     if not chart.on("update.makes"):
         return [manifest_builders.from_config_map("handed", chart.text("update.handed"), UPDATE_KEY)]
     if not chart.on("update.joins"):

@@ -1,4 +1,4 @@
-"""Common parts of the Fabric charts: images, names from their helpers, routes at the gateway."""
+"""What the Fabric charts have in common: images, the names that their helpers generate, and gateway routes."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
-#: as in the charts; `images` has those of a network
+#: the charts' default images; see `images` for the ones that a network really uses
 CA_IMAGE = f"{BEVEL_CA}:latest"
 TOOLS_IMAGE = BEVEL_TOOLS
 CA_CERTS = "fabric-ca-server-certs"
 ORDERER_TLS = "orderer-tls-cacert"
-#: the charts with a Job that works on a chaincode at a peer
+#: the charts whose Job runs a chaincode operation against a peer
 CHAINCODE_JOBS = (
     "fabric-chaincode-install",
     "fabric-chaincode-approve",
@@ -26,7 +26,7 @@ CHAINCODE_JOBS = (
     "fabric-chaincode-invoke",
     "fabric-external-chaincode-install",
 )
-#: entries of the administrator's MSP in its Secret, and their file names for the peer command
+#: the keys of the admin MSP Secret, and the file names that the peer command expects for them
 ADMIN_MSP = (
     ("admincerts", "admin.crt"),
     ("cacerts", "ca.crt"),
@@ -34,11 +34,11 @@ ADMIN_MSP = (
     ("signcerts", "server.crt"),
     ("tlscacerts", "tlsca.crt"),
 )
-#: the beginning of patched Jobs that connect to a peer (patch `peer_wait`)
+#: the first line of Jobs that connect to a peer, added by the `peer_wait` patch
 PEER_WAIT_LINE = "for i in $(seq 60); do peer channel list 2>&1 | grep -q 'failed to connect' || break; sleep 1; done"
-#: the end of the patched script for a first call (patch `init_once`)
+#: the last line of the script that initializes a chaincode, added by the `init_once` patch
 INIT_ONCE_LINE = 'case "${SAID}" in *"is already initialized but called as init"*) exit 0;; *) exit ${CODE};; esac'
-#: the paths of an operations service that `check` and `ledger` read through the gateway
+#: the operations service paths that `check` and `ledger` read through the gateway
 PUBLIC_OPERATIONS = ("/healthz", "/metrics")
 CRYPTO = "/opt/gopath/src/github.com/hyperledger/fabric/crypto"
 _SPECIAL = re.compile(r"[^A-Za-z0-9_.,:/@%+=-]")
@@ -46,7 +46,7 @@ Parts = Sequence[MutableObject]
 
 
 class FabricChart(Chart):
-    """A release of a Fabric chart, with the parts that the manifests of these charts share."""
+    """A release of a Fabric chart, with builders for the manifest parts that these charts share."""
 
     def __init__(self, step: ReleaseStep) -> None:
         super().__init__(step)
@@ -57,7 +57,7 @@ class FabricChart(Chart):
         self.ingress_class = self.text("global.ingressClass", "haproxy")
 
     def build_labels(self, name: str, component: str, part_of: str) -> MutableObject:
-        """The labels of a pod of this release."""
+        """Return the labels for a pod of this release."""
         return manifest_builders.labels(
             self.release, self.namespace, name=name, component=component, part_of=part_of, app=self.release
         )
@@ -65,32 +65,32 @@ class FabricChart(Chart):
     def build_pod(
         self, labels: Mapping[str, str], *containers: MutableObject, init: Parts = (), volumes: Parts = ()
     ) -> MutableObject:
-        """A pod template with the release's account and pull secret."""
+        """Return a pod template with the release's service account and image pull secret."""
         return manifest_builders.pod(
             labels, self.account, containers, init=init, volumes=volumes, pull_secret=self.pull_secret
         )
 
     def build_job(self, name: str, template: MutableObject) -> MutableObject:
-        """A Job with the charts' usual number of retries."""
+        """Return a Job with the charts' usual backoff limit."""
         return manifest_builders.job(name, self.namespace, template, backoff=6)
 
     def build_config_map(self, name: str, data: Mapping[str, str | ChartFile]) -> MutableObject:
-        """A ConfigMap in the release's namespace."""
+        """Return a ConfigMap in the release's namespace."""
         return manifest_builders.config_map(name, self.namespace, data)
 
     def build_ingress(self, name: str, *routes: tuple[str, str, int], passthrough: bool) -> MutableObject:
-        """An Ingress of the release's class. `routes` are (host, Service, port)."""
+        """Return an Ingress with the release's ingress class. Each route is a (host, Service, port) tuple."""
         return manifest_builders.ingress(
             name, self.namespace, routes, passthrough=passthrough, ingress_class=self.ingress_class
         )
 
     def build_claim(self, name: str, size_path: str = "storage.size") -> MutableObject:
-        """A claim template with the release's StorageClass."""
+        """Return a volume claim template with the release's StorageClass."""
         size = self.text(size_path, "512Mi")
         return manifest_builders.claim(name, storage_class=f"storage-{self.release}", size=size)
 
     def build_certificates_init(self, *script: str, **variables: str) -> MutableObject:
-        """The init container that fetches keys and certificates from Secrets or from Vault."""
+        """Return the init container that fetches keys and certificates from Secrets or from Vault."""
         env = {**self.vault_env, "MOUNT_PATH": "/secret", **variables}
         mounts = {"certificates": "/secret", "scripts-volume": "/scripts"}
         return manifest_builders.container(
@@ -98,55 +98,62 @@ class FabricChart(Chart):
         )
 
     def list_certificate_volumes(self) -> list[MutableObject]:
-        """The volumes of a pod with that init container."""
+        """Return the volumes that the certificates-init container needs."""
         return [manifest_builders.empty("certificates"), *shared_charts.vault_ca(self), shared_charts.scripts_volume()]
 
     def build_cleanup(self, name: str, labels: Mapping[str, str], script: Sequence[str]) -> MutableObject:
-        """The hook that deletes what the release's Jobs have stored."""
+        """Return the Helm hook that deletes the data stored by the release's Jobs."""
         container = manifest_builders.container("delete-secrets", shared_charts.ALPINE, script=script)
         return shared_charts.cleanup_hook(self, name, labels, container)
 
 
 def asking_peer(chart: Chart, script: Sequence[str]) -> list[str]:
-    """The script of a Job that connects to a peer. With the patch, it waits for the peer."""
+    """Return a Job's script, preceded by a wait for the peer if the `peer_wait` patch is enabled."""
     return [*([PEER_WAIT_LINE] if PEER_WAIT in chart.step.patches else []), *script]
 
 
 def channel_participation(version: str) -> bool:
-    """Fabric 2.5, without a system channel. The charts search for these characters in the version."""
+    """Return whether a Fabric version uses channel participation instead of a system channel.
+
+    Like the charts, this only looks for "2.5" in the version string.
+    """
     return "2.5" in version
 
 
 def ca_host(chart: Chart) -> str:
-    """The host name in the CA's certificate (fabric-ca-server/_helpers.tpl, serverURL)."""
+    """Return the hostname in the CA's certificate (fabric-ca-server/_helpers.tpl, serverURL)."""
     return f"ca.{chart.namespace}" if chart.proxy == "none" else f"ca.{chart.namespace}.{chart.suffix}"
 
 
 def orderer_ca_map(chart: Chart, peer: str, orderer_address: str) -> str:
-    """The ConfigMap with the orderers' CA certificate: the namespace's own, or the one that a handoff filled.
+    """Return the name of the ConfigMap that holds the orderers' CA certificate.
 
-    The charts check whether the first one exists, which is the case in namespaces with orderers.
+    A namespace with orderers has its own ConfigMap, which the charts use if it exists. Other namespaces use one that is
+    filled by a handoff.
     """
     is_own_orderer = orderer_address.partition(":")[0].split(".")[1:2] == [chart.namespace]
     return ORDERER_TLS if is_own_orderer else f"{peer}-{ORDERER_TLS}"
 
 
 def build_block_volume(volume: str, config_map: str) -> MutableObject:
-    """A volume with a genesis block, from the ConfigMap that the genesis Job has made."""
+    """Return a volume that mounts a genesis block from the ConfigMap created by the genesis Job."""
     items = [{"key": f"{config_map}_base64", "path": "genesis.block.base64"}]
     return {"name": volume, "configMap": {"name": config_map, "items": items}}
 
 
 def list_admin_msp_items(folder: str = "") -> list[MutableObject]:
-    """The items of a volume with the administrator's MSP, as the peer command reads it. `folder` ends with a slash."""
+    """Return the volume items that lay out the admin MSP as the peer command expects.
+
+    `folder` must end with a slash.
+    """
     return [{"key": key, "path": f"{folder}{key}/{file}"} for key, file in ADMIN_MSP]
 
 
 def invoke_arguments(arguments: Iterable[str] | None) -> str:
-    """The elements of a JSON list, written so that the chart's script does not change them.
+    """Format arguments as the elements of a JSON list, escaped so that they pass through the chart's script unchanged.
 
-    The script puts the text between brackets and evaluates the whole command. Each quote therefore needs a backslash,
-    and characters with a meaning for the shell or for Kubernetes' environment variables are JSON escapes.
+    The script wraps the text in brackets and evaluates the whole command. Quotes therefore need a backslash, and
+    characters that are special to the shell or to Kubernetes variable expansion are written as JSON escapes.
     """
     return ",".join(f'\\"{_SPECIAL.sub(_escape_character, argument)}\\"' for argument in arguments or ())
 
@@ -168,7 +175,7 @@ def ingresses(chart: FabricChart, grpc: int) -> list[MutableObject]:
 
 
 def operations_ingress(chart: FabricChart, service: str) -> MutableObject:
-    """The route to the operations service behind the Service with this name."""
+    """Return the Ingress for the operations endpoint of the given Service."""
     host = f"{service}-ops.{chart.namespace}.{chart.suffix}"
     ingress = chart.build_ingress(f"{chart.release}-ops", (host, service, 9443), passthrough=False)
     if OPERATIONS_ROUTE in chart.step.patches:

@@ -1,4 +1,4 @@
-"""Connection profiles of Fabric's organizations for its client libraries."""
+"""Build the connection profiles that Fabric's client libraries use, one for each organization."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from bevel_tui.records.steps import Endpoint
 
 
 def wanted(network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText, ...]:
-    """The CA certificates of TLS endpoints."""
-    places = (_certificate_place(endpoint) for endpoint in _select_endpoints(endpoints, "fabric-ca", "fabric-grpc"))
+    """Return the locations of the CA certificates that the profiles need for their TLS endpoints."""
+    places = (_locate_certificate(endpoint) for endpoint in _select_endpoints(endpoints, "fabric-ca", "fabric-grpc"))
     return tuple(dict.fromkeys(place for place in places if place is not None))
 
 
 def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, object]:
-    """A profile for each organization with peers, named after it. It is also written as YAML."""
+    """Return a connection profile for each organization that has peers, by name. Profiles are also written as YAML."""
     return {
         organization.name: _make_profile(network, endpoints, texts, organization)
         for organization in network.organizations
@@ -30,16 +30,16 @@ def _select_endpoints(endpoints: Sequence[Endpoint], *probes: str) -> list[Endpo
     return [endpoint for endpoint in endpoints if endpoint.probe in probes]
 
 
-def _certificate_place(endpoint: Endpoint) -> PublicText | None:
+def _locate_certificate(endpoint: Endpoint) -> PublicText | None:
     return None if endpoint.trust is None else (endpoint.cluster, *endpoint.trust)
 
 
 def _make_profile(
     network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str], organization: Organization
 ) -> dict[str, object]:
-    """The Common Connection Profile of an organization: its own peers and CA, all orderers, and its channels.
+    """Build an organization's Common Connection Profile, with its own peers and CA, its channels, and all orderers.
 
-    Each component is named after its host, because peers of several organizations are called peer0.
+    Components are keyed by hostname, because several organizations have a peer called peer0.
     [hyperledger-fabric.readthedocs.io, Common Connection Profile; version 1.0.0]
     """
     name = organization.name
@@ -76,7 +76,7 @@ def _channel_settings(orderers: Iterable[str], peers: Iterable[str]) -> dict[str
 
 def _authority_settings(endpoint: Endpoint, texts: Mapping[PublicText, str], namespace: str) -> dict[str, object]:
     return {
-        "url": f"https://{_certified_host(endpoint)}:{endpoint.port}",
+        "url": f"https://{_get_certificate_host(endpoint)}:{endpoint.port}",
         # FABRIC_CA_SERVER_CA_NAME [fabric-ca-server/templates/statefulset.yaml]
         "caName": f"{endpoint.release}.{namespace}",
         "httpOptions": {"verify": True},
@@ -84,13 +84,13 @@ def _authority_settings(endpoint: Endpoint, texts: Mapping[PublicText, str], nam
     }
 
 
-def _certified_host(endpoint: Endpoint) -> str:
-    """The host name in an endpoint's certificate. Clients of a CA have no option for another name."""
+def _get_certificate_host(endpoint: Endpoint) -> str:
+    """Return the hostname in an endpoint's certificate. CA clients must use it, as they have no hostname override."""
     return endpoint.certificate_names[0] if endpoint.certificate_names else endpoint.host
 
 
 def _node_settings(endpoint: Endpoint, texts: Mapping[PublicText, str]) -> dict[str, object]:
-    host = _certified_host(endpoint)
+    host = _get_certificate_host(endpoint)
     return {
         "url": f"grpcs://{endpoint.host}:{endpoint.port}",
         "grpcOptions": {"ssl-target-name-override": host, "hostnameOverride": host},
@@ -101,7 +101,7 @@ def _node_settings(endpoint: Endpoint, texts: Mapping[PublicText, str]) -> dict[
 def _certificate_settings(
     endpoint: Endpoint, texts: Mapping[PublicText, str], *, many: bool = False
 ) -> dict[str, object]:
-    place = _certificate_place(endpoint)
+    place = _locate_certificate(endpoint)
     text = texts.get(place) if place is not None else None
     if not text:
         return {}

@@ -1,4 +1,8 @@
-"""Which nodes a Fabric network needs: a majority of the orderers, and the peers and servers that a policy asks for. Pure."""
+"""Work out which nodes a Fabric network needs in order to accept transactions.
+
+These are a majority of the orderers, plus the peers and chaincode servers that the endorsement policies require. This
+module does no I/O.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +26,10 @@ _NEVER_MET = NodeQuorum(1, ())
 
 
 def list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
-    """A channel without chaincodes in the preset may have others, so it counts with Fabric's default policy."""
+    """Yield the network's consensus, endorsement and access services, each with the nodes that it requires.
+
+    A channel with no chaincodes in the preset may still have some, so it is evaluated with Fabric's default policy.
+    """
     by_organization: dict[str, list[LedgerNode]] = {organization.name: [] for organization in network.organizations}
     for node in nodes:
         by_organization.setdefault(node.organization, []).append(node)
@@ -47,12 +54,13 @@ def _build_endorsement(
         quorum = _convert_policy(parse_policy(chaincode.endorsement), endorsers)
     else:
         quorum = NodeQuorum(count_majority(len(channel.participants)), tuple(endorsers.values()))
-    name = f"{f'chaincode {chaincode.name}' if chaincode else 'endorsement'} on channel {channel.name}"
+    subject = f"chaincode {chaincode.name}" if chaincode else "endorsement"
+    name = f"{subject} on channel {channel.name}"
     return Service("endorsement", name, quorum, channel.name, chaincode.name if chaincode else "")
 
 
 def _build_endorser(nodes: Sequence[LedgerNode], chaincode: Chaincode | None) -> NodeQuorum:
-    """An organization endorses with one of its peers, and with its server of the chaincode if it has one."""
+    """Return the nodes that an organization needs to endorse: one peer, plus its chaincode server if it has one."""
     peers = NodeQuorum(1, tuple(node for node in nodes if node.role == "peer"))
     if not (chaincode and chaincode.server_image):
         return peers

@@ -1,6 +1,8 @@
-"""The messages of a peer's Gateway service [fabric-protos: gateway/gateway.proto, peer/proposal.proto, common/common.proto]. Pure.
+"""Encode and decode the protobuf messages of a peer's Gateway service.
 
-Fabric has no maintained library for Python, and a call needs only a few fields. They are addressed by their numbers.
+Fabric has no maintained Python library, and a call needs only a few fields, so they are accessed by field number. This
+module does no I/O.
+[fabric-protos: gateway/gateway.proto, peer/proposal.proto, common/common.proto]
 """
 
 from __future__ import annotations
@@ -18,7 +20,7 @@ EVALUATE, ENDORSE, SUBMIT, COMMIT_STATUS = (
     f"/gateway.Gateway/{name}" for name in ("Evaluate", "Endorse", "Submit", "CommitStatus")
 )
 _ENDORSER_TRANSACTION = 3
-#: the order of each curve that Fabric supports (FIPS 186-4)
+#: the group order of each elliptic curve that Fabric supports (FIPS 186-4)
 _ORDERS = {
     "secp256r1": 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551,
     "secp384r1": 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFC7634D81F4372DDF581A0DB248B0A77AECEC196ACCC52973,
@@ -27,7 +29,7 @@ _ORDERS = {
 
 @dataclass(frozen=True, slots=True)
 class Signer:
-    """A user of an organization. `certificate` and `key` are PEM."""
+    """The signing identity of an organization's user. `certificate` and `key` are PEM-encoded."""
 
     msp: str
     certificate: bytes
@@ -35,21 +37,28 @@ class Signer:
 
     @property
     def identity(self) -> bytes:
-        """The message SerializedIdentity."""
+        """The identity, encoded as a SerializedIdentity message."""
         return encode((1, self.msp), (2, self.certificate))
 
     def sign(self, message: bytes) -> bytes:
-        """The signature with the lower of its two forms: Fabric accepts no other. Raises ValueError for an unusable key."""
+        """Return a low-S ECDSA signature, the only form that Fabric accepts.
+
+        Raise ValueError if the key is unusable.
+        """
         key = serialization.load_pem_private_key(self.key, None)
         if not isinstance(key, ec.EllipticCurvePrivateKey) or key.curve.name not in _ORDERS:
-            raise ValueError("it is no ECDSA key")
+            raise ValueError("it is not an ECDSA key")
         r, s = utils.decode_dss_signature(key.sign(message, ec.ECDSA(hashes.SHA256())))
         return utils.encode_dss_signature(r, min(s, _ORDERS[key.curve.name] - s))
 
 
 @dataclass(frozen=True, slots=True)
 class ChaincodeProposal:
-    """A call of a chaincode. `arguments` begin with the function. `endorsers` are MSP ids; without them, the peer chooses."""
+    """A proposal to call a chaincode.
+
+    The first of the `arguments` is the function name. `endorsers` are MSP IDs; if there are none, the peer selects the
+    endorsers.
+    """
 
     channel: str
     chaincode: str
@@ -59,7 +68,7 @@ class ChaincodeProposal:
 
 
 def make_proposal_request(proposal: ChaincodeProposal, signer: Signer, nonce: bytes, seconds: int) -> tuple[str, bytes]:
-    """The transaction's id, and the request for `EVALUATE` or `ENDORSE`. `seconds` is the time since the epoch."""
+    """Return the transaction ID and the request for `EVALUATE` or `ENDORSE`. `seconds` is the current Unix time."""
     transaction = hashlib.sha256(nonce + signer.identity).hexdigest()
     chaincode_id = encode((2, proposal.chaincode))
     channel_header = encode(
@@ -81,7 +90,10 @@ def make_proposal_request(proposal: ChaincodeProposal, signer: Signer, nonce: by
 
 @dataclass(frozen=True, slots=True)
 class Endorsed:
-    """A transaction that only lacks its sender's signature. `event` is a name and a payload; the name is empty without one."""
+    """An endorsed transaction that the sender still has to sign.
+
+    `event` is the name and payload of the chaincode event. The name is empty if there was no event.
+    """
 
     payload: bytes
     result: bytes
@@ -90,7 +102,7 @@ class Endorsed:
 
 
 def read_endorsed(response: bytes) -> Endorsed:
-    """The response to `ENDORSE`."""
+    """Parse the response to an `ENDORSE` request."""
     payload = read_bytes(response, 1, 1)
     # Payload.data, Transaction.actions, TransactionAction.payload, ChaincodeActionPayload.action
     endorsed_action = read_bytes(payload, 2, 1, 2, 2)
@@ -101,19 +113,19 @@ def read_endorsed(response: bytes) -> Endorsed:
 
 
 def make_submit_request(transaction: str, channel: str, endorsed: Endorsed, signer: Signer) -> bytes:
-    """The request for `SUBMIT`."""
+    """Build a signed `SUBMIT` request."""
     return encode(
         (1, transaction), (2, channel), (3, encode((1, endorsed.payload), (2, signer.sign(endorsed.payload))))
     )
 
 
 def make_status_request(transaction: str, channel: str, signer: Signer) -> bytes:
-    """The request for `COMMIT_STATUS`."""
+    """Build a signed `COMMIT_STATUS` request."""
     request = encode((1, transaction), (2, channel), (3, signer.identity))
     return encode((1, request), (2, signer.sign(request)))
 
 
 def read_refusals(details: bytes) -> list[str]:
-    """Who refused and why, one line for each node, from the details of a failed call."""
+    """Return one line per node that rejected a call, with its reason, from the gRPC error details."""
     refusals = (read_bytes(entry, 2) for entry in read_fields(details).get(3, ()))
     return [f"{read_text(refusal, 2)} at {read_text(refusal, 1)}: {read_text(refusal, 3)}" for refusal in refusals]

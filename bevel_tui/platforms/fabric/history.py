@@ -1,8 +1,8 @@
-"""Permanent facts of a running Fabric network: its channels at their creation, the updates of their
-configurations, and the definitions of its chaincodes.
+"""Record the history of a Fabric network: how its channels were created and updated, and its chaincode definitions.
 
-`after` marks what a run adds as planned, and `settle` judges only that. Older facts do not depend on releases, which
-`destroy` removes. A channel that leaves the preset stays in the record, because the orderers keep it.
+`after` marks the changes that a run adds as planned, and `settle` later works out which of those really happened. Older
+entries don't depend on releases, because `destroy` removes those. A channel that is removed from the preset stays in
+the record, since it still exists on the orderers.
 """
 
 from __future__ import annotations
@@ -39,41 +39,48 @@ _UNSEEN = Installed("begun")
 
 @dataclass(frozen=True, slots=True)
 class ChannelHistory:
-    """By channel: its participants and orderers at its creation. `updates`: later changes of both."""
+    """The recorded history of a network's channels.
+
+    `participants` and `consenters` are what each channel was created with, and `updates` are the later changes to both.
+    """
 
     participants: NamesByChannel = field(default_factory=dict)
     consenters: NamesByChannel = field(default_factory=dict)
     updates: tuple[Update, ...] = ()
     definitions: Definitions = field(default_factory=dict)
-    #: channels that no orderer is known to have; a prepared one has its genesis block
+    #: channels that are not known to exist on any orderer; ``prepared`` means that the genesis block has been generated
     new_channels: Mapping[str, State] = field(default_factory=dict, compare=False)
-    #: as in `UpdatePlanner`
+    #: see `UpdatePlanner`
     used_numbers: Mapping[str, int] = field(default_factory=dict)
-    #: an earlier version stored the record, which does not tell plans from facts
+    #: whether the record was written by an older version, which did not distinguish planned from completed changes
     is_presumed: bool = False
-    #: `list_stated_ids`, with organizations that have left: the updates that remove them need their ids
+    #: like `list_stated_ids`, but including departed organizations, whose IDs are needed by the updates that remove
+    #: them
     msp_ids: Mapping[str, str] = field(default_factory=dict)
 
     def list_members(self, channel: str) -> tuple[str, ...]:
-        """The organizations in a channel's configuration."""
+        """Return the organizations in a channel's configuration."""
         return members_of_channel(channel, self.participants, self.updates)
 
     def list_consenters(self, channel: str) -> tuple[str, ...]:
-        """The orderers in a channel's configuration, as ``organization/release``."""
+        """Return the orderers in a channel's configuration, as ``organization/release``."""
         return consenters_of_channel(channel, self.consenters, self.updates)
 
 
 def channels_of(past: PermanentFacts) -> ChannelHistory:
-    """The channels in a past, as its plan needs them. Empty for a new network."""
+    """Return the channel history exactly as recorded, for planning. It is empty for a new network."""
     return past.ledger if isinstance(past.ledger, ChannelHistory) else ChannelHistory()
 
 
 def read_facts(past: PermanentFacts) -> ChannelHistory:
-    """The channels as the next deployment finds them. What nobody has settled otherwise has happened."""
-    return _confirm(_presume(past), {"planned"})
+    """Return the channel history that the next deployment starts from.
+
+    Changes still marked as planned count as done.
+    """
+    return _mark_done(_upgrade_old_record(past), {"planned"})
 
 
-def _presume(past: PermanentFacts) -> ChannelHistory:
+def _upgrade_old_record(past: PermanentFacts) -> ChannelHistory:
     ledger = channels_of(past)
     if not ledger.is_presumed:
         return ledger
@@ -81,8 +88,8 @@ def _presume(past: PermanentFacts) -> ChannelHistory:
     return replace(ledger, definitions=definitions, is_presumed=False)
 
 
-def _confirm(ledger: ChannelHistory, states: set[State]) -> ChannelHistory:
-    """The record in which all changes with these states are done."""
+def _mark_done(ledger: ChannelHistory, states: set[State]) -> ChannelHistory:
+    """Return a copy of the history in which every change in one of the given states is marked as done."""
     return replace(
         ledger,
         updates=tuple(replace(u, state="done", replaces=None) if u.state in states else u for u in ledger.updates),
@@ -95,12 +102,12 @@ def _confirm(ledger: ChannelHistory, states: set[State]) -> ChannelHistory:
 
 
 def after(past: PermanentFacts, network: Network) -> ChannelHistory:
-    """The history after a deployment of `network`."""
+    """Return the history as it will be after deploying `network`."""
     return plan_changes(past, network)[0]
 
 
 def plan_changes(past: PermanentFacts, network: Network) -> tuple[ChannelHistory, UpdatePlanner]:
-    """The result of `after`, and the planner, which knows the updates that lack signatures."""
+    """Return the history after deploying `network`, and the planner, which lists any updates short of signatures."""
     wanted = {channel.name: channel.participants for channel in channels(network)}
     facts = read_facts(past)
     facts = _forget_channels(facts, facts.new_channels.keys() - wanted.keys())
@@ -132,9 +139,10 @@ def plan_changes(past: PermanentFacts, network: Network) -> tuple[ChannelHistory
 
 
 def find_manual_changes(past: PermanentFacts, network: Network) -> dict[str, ManualChanges]:
-    """How the organizations in the ledger's answer differ from the record, by `name_list`.
+    """Return the differences between the organizations on the ledger and those in the record, keyed by `name_list`.
 
-    Empty for a network with several operators. They ask the ledger at different times, but must plan the same signers.
+    The result is empty if the network has several operators, because they query the ledger at different times but must
+    plan the same signers.
     """
     organizations = (*past.applied.organizations, *network.organizations)
     if not past.listed.members or not all(organization.managed for organization in organizations):
@@ -154,7 +162,7 @@ def find_manual_changes(past: PermanentFacts, network: Network) -> dict[str, Man
 
 
 def _list_groups(facts: ChannelHistory) -> Iterator[tuple[str, tuple[str, ...], set[str]]]:
-    """For each group of each channel: its `name_list`, its organizations, and those with open updates in the channel."""
+    """Yield each channel group's `name_list` key, its organizations, and those with unfinished updates in the channel."""
     for channel in facts.participants:
         open_updates = (update for update in facts.updates if update.channel == channel and update.state != "done")
         unsettled = {update.organization for update in open_updates}
@@ -164,12 +172,15 @@ def _list_groups(facts: ChannelHistory) -> Iterator[tuple[str, tuple[str, ...], 
 
 
 def list_organizations_with_keys(past: PermanentFacts) -> set[str]:
-    """Those of the last deployment, and those whose removal it has not completed."""
+    """Return the organizations in the last deployment, plus any that it did not finish removing."""
     return {*past.joined, *(organization.name for organization in past.applied.organizations)}
 
 
 def _drop_departed_signers(updates: Iterable[Update], names: set[str]) -> tuple[Update, ...]:
-    """An organization that returns with new keys must not get the Jobs of earlier updates."""
+    """Remove departed organizations from the signers of completed updates.
+
+    Otherwise, an organization that rejoins with new keys would rerun the Jobs of those updates.
+    """
     return tuple(
         replace(update, signers=tuple(name for name in update.signers if name in names))
         if update.state == "done"
@@ -189,18 +200,18 @@ def _forget_channels(ledger: ChannelHistory, names: set[str]) -> ChannelHistory:
     )
 
 
-# ---------------------------------------------------------------- what has happened
+# ---------------------------------------------------------------- settling the outcome of a run
 
 
 def settle(past: PermanentFacts, releases: Releases) -> ChannelHistory:
-    """The history with what has really happened. `releases` are those of the past's plan, by step id."""
-    ledger = _presume(past)
+    """Return the history updated with what really happened. `releases` are those of the last plan, keyed by step ID."""
+    ledger = _upgrade_old_record(past)
     first = founder(past.applied)
     genesis = releases_by_role(past.applied, first)["genesis"][0].name
-    # without the releases, nothing tells which plans of an earlier version have failed
-    is_unseen = channels_of(past).is_presumed and not _find(past, releases, first, genesis).values
+    # without the releases, there is no way to tell which of an older version's planned changes failed
+    is_unseen = channels_of(past).is_presumed and not _find_release(past, releases, first, genesis).values
     if is_unseen:
-        return _confirm(ledger, {"planned"})
+        return _mark_done(ledger, {"planned"})
     if past.is_complete:
         return _settle_complete_run(ledger, past.applied)
     settled = replace(
@@ -212,8 +223,8 @@ def settle(past: PermanentFacts, releases: Releases) -> ChannelHistory:
 
 
 def _settle_complete_run(ledger: ChannelHistory, applied: Network) -> ChannelHistory:
-    """Everything is done, except the unknown definitions of chaincodes that the run did not have."""
-    done = _confirm(ledger, {"planned", "prepared", "unknown"})
+    """Mark everything as done, except for definitions with an unknown result that were not part of the run."""
+    done = _mark_done(ledger, {"planned", "prepared", "unknown"})
     places = dict(committed.list_places(applied))
     definitions = dict(done.definitions)
     for place, definition in ledger.definitions.items():
@@ -223,17 +234,20 @@ def _settle_complete_run(ledger: ChannelHistory, applied: Network) -> ChannelHis
     return replace(done, updates=_drop_departed_signers(done.updates, names), definitions=definitions)
 
 
-def _find(past: PermanentFacts, releases: Releases, organization: Organization, release: str) -> Installed:
+def _find_release(past: PermanentFacts, releases: Releases, organization: Organization, release: str) -> Installed:
     return releases.get(identify_release(past.applied, organization, release), _UNSEEN)
 
 
 def _settle_update(past: PermanentFacts, releases: Releases, update: Update) -> tuple[Update, ...]:
-    """The update with its state, or what it replaces if none of its releases exists."""
+    """Return the update with its actual state.
+
+    If none of its releases exists, return the update it replaced, if any.
+    """
     if update.state == "done":
         return (update,)
     organizations = {organization.name: organization for organization in past.add_leaving(past.applied).organizations}
     progress = {
-        name: _find(past, releases, organizations[name], update.release).progress
+        name: _find_release(past, releases, organizations[name], update.release).progress
         for name in update.signers
         if name in organizations and organizations[name].managed
     }
@@ -241,7 +255,7 @@ def _settle_update(past: PermanentFacts, releases: Releases, update: Update) -> 
     has_every_signer = organizations.keys() >= set(update.signers) or channels_of(past).is_presumed
     if is_submitted or (has_every_signer and set(progress.values()) <= {"done"}):
         return (replace(update, state="done", replaces=None),)
-    # operators see different releases, but must give the next update the same number
+    # operators see different releases, but must all assign the same number to the next update
     if update.state == "unknown" or _concerns_other_operators(past, update) or "absent" not in progress.values():
         return (replace(update, state="unknown"),)
     if all(progress.get(name) == "absent" for name in update.signers):
@@ -259,57 +273,65 @@ def _concerns_other_operators(past: PermanentFacts, update: Update) -> bool:
 
 def _settle_definitions(past: PermanentFacts, releases: Releases, definitions: Definitions) -> dict[str, Definition]:
     jobs = {
-        (release.chart, f"{release.chaincode}/{release.channel}"): _find(past, releases, organization, release.name)
+        (release.chart, f"{release.chaincode}/{release.channel}"): _find_release(
+            past, releases, organization, release.name
+        )
         for organization in past.applied.organizations
         for release in releases_by_role(past.applied, organization).get("chaincode", ())
     }
     settled: dict[str, Definition] = {}
     for place, tried in definitions.items():
         commit = jobs.get(("fabric-chaincode-commit", place))
-        first_call = jobs.get(("fabric-chaincode-invoke", place))
+        init_call = jobs.get(("fabric-chaincode-invoke", place))
         if tried.state == "done" or (channels_of(past).is_presumed and commit is None):
             settled[place] = replace(tried, state="done")
         elif definition := committed.settle_definition(tried, commit or _UNSEEN, channels_of(past).msp_ids):
             settled[place] = definition
-        # the release of an earlier definition may be done
-        if place in settled and first_call and (first_call.progress != "done" or tried.state != "done"):
+        # a completed invoke release may belong to an earlier definition
+        if place in settled and init_call and (init_call.progress != "done" or tried.state != "done"):
             settled[place] = replace(settled[place], init=())
     return settled
 
 
 def _settle_channels(past: PermanentFacts, releases: Releases, ledger: ChannelHistory) -> ChannelHistory:
-    """Forget the channels without a genesis block. Other operators would not, so with them, every channel counts."""
+    """Drop new channels that never got a genesis block.
+
+    With several operators, every channel counts as created, because the other operators would not drop it.
+    """
     if not all(organization.managed for organization in past.applied.organizations):
         return replace(ledger, new_channels={})
     new_channels: dict[str, State] = {}
     for name in ledger.new_channels.keys() - {channel.name for channel in channels(past.founding)}:
         if _read_creation_progress(past, releases, name) == {"absent"}:
-            has_block = _find(past, releases, founder(past.applied), f"genesis-{name}").progress != "absent"
+            has_block = _find_release(past, releases, founder(past.applied), f"genesis-{name}").progress != "absent"
             new_channels[name] = "prepared" if has_block else ledger.new_channels[name]
-    unmade = {name for name, state in new_channels.items() if state == "planned"}
-    return _forget_channels(replace(ledger, new_channels=new_channels), unmade)
+    never_created = {name for name, state in new_channels.items() if state == "planned"}
+    return _forget_channels(replace(ledger, new_channels=new_channels), never_created)
 
 
 def _read_creation_progress(past: PermanentFacts, releases: Releases, channel: str) -> set[str]:
     return {
-        _find(past, releases, organization, channel).progress
+        _find_release(past, releases, organization, channel).progress
         for organization in past.applied.organizations
         for release in releases_by_role(past.applied, organization).get("channel", ())
         if release.name == channel
     }
 
 
-# ---------------------------------------------------------------- stored form
+# ---------------------------------------------------------------- serialization
 
 
 def grew(past: PermanentFacts) -> bool:
-    """Whether a member needs this history in addition to the preset."""
+    """Return whether the network has changed so much that a member needs this history in addition to the preset."""
     ledger = channels_of(past)
     return bool(ledger.updates) or any(definition.first > 1 for definition in ledger.definitions.values())
 
 
 def to_data(ledger: ChannelHistory) -> dict[str, str]:
-    """The entries for the ConfigMap. Members with earlier versions read all but ``facts.json`` from bundles."""
+    """Serialize the history to ConfigMap entries.
+
+    Older versions read all of them from bundles, except ``facts.json``.
+    """
     sequences = {place: (one.first, one.sequence) for place, one in ledger.definitions.items() if one.sequence > 1}
     facts = {
         "definitions": {place: committed.dump_definition(one) for place, one in ledger.definitions.items()},
@@ -346,9 +368,9 @@ def _load_update(data: Mapping[str, Any]) -> Update:
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
-    """Read the entries. Raises ValueError, KeyError or TypeError for invalid data."""
+    """Deserialize the history from ConfigMap entries. Raise ValueError, KeyError or TypeError if they are invalid."""
     participants = _load_names(data.get("channels.json"))
-    # data from before orderers could change has the founding orderers
+    # records without this entry predate orderer changes, so the founding orderers apply
     consenters = _load_names(data.get("consenters.json")) or dict.fromkeys(participants, list_orderers(founding))
     entries = json.loads(data.get("updates.json") or "[]")
     if "facts.json" not in data:
@@ -356,7 +378,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
         return ChannelHistory(
             participants,
             consenters,
-            tuple(_presume_replaced(_load_update(entry)) for entry in entries),
+            tuple(_restore_replaced_join(_load_update(entry)) for entry in entries),
             {place: Definition(last, first) for place, (first, last) in sequences.items()},
             dict.fromkeys(participants, "planned"),
             is_presumed=True,
@@ -378,8 +400,11 @@ def _load_names(text: str | None) -> NamesByChannel:
     return {channel: tuple(names) for channel, names in json.loads(text or "{}").items()}
 
 
-def _presume_replaced(update: Update) -> Update:
-    """Earlier versions forgot the update before a removal. If the removal has not happened, its subject is there."""
+def _restore_replaced_join(update: Update) -> Update:
+    """Reconstruct the join that preceded a removal, which older versions did not record.
+
+    This way, the member or orderer still counts as present if the removal turns out not to have happened.
+    """
     return update if update.joins else replace(update, replaces=replace(update, joins=True, signers=(), state="done"))
 
 

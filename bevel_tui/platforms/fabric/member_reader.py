@@ -1,7 +1,8 @@
-"""Read the consenters and the organizations from the configuration of each channel, through the Gateway service of a peer.
+"""Read the consenters and organizations from each channel's configuration, through a peer's Gateway service.
 
-That way needs no pod. Fabric 2.2 has no such service, so its records count. The fields are those of [fabric-protos:
-common/configtx.proto, orderer/configuration.proto, orderer/etcdraft/configuration.proto, msp/msp_config.proto].
+This needs no pod. Fabric 2.2 has no Gateway service, so the recorded state is used there instead. Field numbers are
+from [fabric-protos: common/configtx.proto, orderer/configuration.proto, orderer/etcdraft/configuration.proto,
+msp/msp_config.proto].
 """
 
 from __future__ import annotations
@@ -22,15 +23,15 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
     from bevel_tui.records.network import Network, Organization
 
-#: the fields of a ConfigGroup
+#: field numbers in a ConfigGroup message
 _GROUPS = 2
 _VALUES = 3
 
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
-    """See `MemberReader.read_members`. A channel that no peer of this operator reports is left out."""
+    """Return each channel's members (see `MemberReader.read_members`), omitting channels that no managed peer reports."""
     if has_system_channel(network):
-        raise LedgerUnreadable("the peers of Fabric 2.2 have no Gateway service")
+        raise LedgerUnreadable("Fabric 2.2 peers do not have the Gateway service")
     lists: dict[str, dict[str, str]] = {}
     unread = {channel.name: channel.participants for channel in channels(network)}
     for organization in network.organizations:
@@ -45,7 +46,7 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
                         lists |= read_lists(name, config)
                         del unread[name]
     if not lists:
-        raise LedgerUnreadable("no peer has reported the configuration of a channel")
+        raise LedgerUnreadable("no peer returned a channel configuration")
     return lists
 
 
@@ -54,7 +55,10 @@ def _has_usable_peer(organization: Organization, access: ContractAccess) -> bool
 
 
 def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
-    """The lists in the message Config. Raises KeyError if it lacks one."""
+    """Extract the consenters and both groups of organizations from a Config message.
+
+    Raise KeyError if any is missing.
+    """
     groups = _read_map(read_bytes(config, 2), _GROUPS)
     metadata = read_bytes(_read_map(groups["Orderer"], _VALUES)["ConsensusType"], 2, 2)
     consenters = {}
@@ -72,7 +76,7 @@ def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
 
 
 def _list_organizations(group: bytes) -> dict[str, str]:
-    """The name of each organization in a group, by its MSP id."""
+    """Return the names of the organizations in a config group, keyed by MSP ID."""
     organizations = _read_map(group, _GROUPS)
     return {read_text(_read_map(each, _VALUES)["MSP"], 2, 2, 1): name for name, each in organizations.items()}
 

@@ -1,4 +1,4 @@
-"""The consenters that the channels of a Fabric network list. Pure."""
+"""List the consenters of a Fabric network's channels, before and after a deployment. This module does no I/O."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ _ADVICE = "first reduce the number of orderers in the organization that is leavi
 
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """Two lists for each channel: the one that must accept the updates, and the one after them."""
+    """Yield two memberships per channel: the consenters that must accept the updates, and the consenters afterwards."""
     facts = read_facts(past)
-    (planned, planner) = plan_changes(past, wanted)
+    planned, planner = plan_changes(past, wanted)
     signers = {organization.name for organization in past.add_leaving(wanted).organizations}
     updated_channels = _list_updated_channels(planned, planner)
     for channel in (channel.name for channel in channels(wanted) if channel.name in facts.participants):
@@ -45,8 +45,8 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
             consent=f"{CHANNEL}{channel}",
         )
         yield replace(membership, members=before, needed=count_majority(len(before)), is_interim=True)
-        staying = {member.node for member in after}
-        yield replace(membership, removed=tuple(member for member in before if member.node not in staying))
+        remaining = {member.node for member in after}
+        yield replace(membership, removed=tuple(member for member in before if member.node not in remaining))
 
 
 def _list_updated_channels(planned: ChannelHistory, planner: UpdatePlanner) -> set[str]:
@@ -62,10 +62,13 @@ def _list_consenters(ledger: ChannelHistory, channel: str, running: set[str]) ->
 def find_key(
     organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
 ) -> str:
-    """The key of an orderer's TLS certificate."""
+    """Return the hash of the public key in an orderer's TLS certificate."""
     return hash_public_key(secrets[f"{release.name}-tls"]["servercrt"])
 
 
 def hash_public_key(certificate: bytes) -> str:
-    """The SHA-256 of the public key in a certificate (PEM), by which Raft knows a consenter. Raises ValueError."""
+    """Return the SHA-256 of the public key in a PEM certificate. Raft identifies consenters by this key.
+
+    Raise ValueError if the certificate is invalid.
+    """
     return hashlib.sha256(read_public_key(certificate)).hexdigest()

@@ -1,8 +1,8 @@
 """Metrics, alert rules and the dashboard for Hyperledger Fabric.
 
-The names of metrics are from docs/source/metrics_reference.rst of Fabric 2.5. Only a Raft leader knows how many orderers
-are active; followers keep an old number (orderer/consensus/etcdraft/tracker.go). Fabric has no metric for the end of a
-certificate.
+Metric names are from docs/source/metrics_reference.rst in Fabric 2.5. Only the Raft leader knows how many orderers are
+active, while followers report a stale number (orderer/consensus/etcdraft/tracker.go). Fabric has no metric for
+certificate expiry.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _CHANNEL = "by (bevel_network, channel)"
 
 
 def plan_steps(network: Network, planned: Sequence[Step]) -> Iterator[ReleaseStep]:
-    """The release with the monitoring of each organization that has nodes, if the preset has monitoring."""
+    """Yield a monitoring release for each organization that has nodes, if the preset enables monitoring."""
     if network.monitoring is None:
         return
     all_nodes = [step for step in planned if isinstance(step, ReleaseStep) and step.chart in _NODE_CHARTS]
@@ -45,20 +45,23 @@ def plan_steps(network: Network, planned: Sequence[Step]) -> Iterator[ReleaseSte
 
 
 def _list_spanning_channels(network: Network) -> list[str]:
-    """The channels that have peers in several clusters."""
+    """Return the channels that have peers in more than one cluster."""
     homes = {member.name: member.cluster for member in network.organizations if fabric_roles(member).peers}
     return [one.name for one in channels(network) if len({homes[n] for n in one.participants if n in homes}) > 1]
 
 
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """All objects of the chart."""
+    """Return all Kubernetes objects of a monitoring release."""
     values = JsonView(step.values)
     rules = alert_rules.build_groups(str(step.namespace), values, build_rules(values))
     return monitoring_chart.build_manifests(step, rules, build_dashboard(values))
 
 
 def build_rules(values: JsonView) -> list[MutableObject]:
-    """The rules about the whole ledger. They are equal for all organizations, so Alertmanager sends each alert once."""
+    """Build the ledger-wide alert rules.
+
+    They are identical in all organizations, so Alertmanager sends each alert once.
+    """
     nodes = select_network(values)
     height = f"ledger_blockchain_height{nodes}"
     active = f"consensus_etcdraft_active_nodes{nodes}"
@@ -81,7 +84,7 @@ def build_rules(values: JsonView) -> list[MutableObject]:
         ),
         build_alert(
             "LedgerWithoutLeader",
-            # a Prometheus that does not know all orderers cannot tell that none leads
+            # Prometheus can only conclude that there is no leader if it scrapes all orderers
             f"max {_CHANNEL} ({leads}) == 0"
             f" and on (bevel_network) count by (bevel_network) ({known}) >= {values['ledger']['orderers']}",
             minutes=2,
@@ -133,7 +136,7 @@ def _build_verdict_rules(values: JsonView) -> Iterator[MutableObject]:
 
 
 def build_dashboard(values: JsonView) -> MutableObject:
-    """The dashboard of the network."""
+    """Build the network's Grafana dashboard."""
     network = values["network"]
     nodes = f'{{bevel_network="{network}",{CLUSTERS}}}'
     height = f"ledger_blockchain_height{nodes}"

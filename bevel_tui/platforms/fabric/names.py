@@ -1,4 +1,4 @@
-"""The names in a Fabric network: releases, hosts, channels and chaincodes, with all defaults."""
+"""Derive the names of a Fabric network's releases, hosts, channels and chaincodes, filling in all defaults."""
 
 from __future__ import annotations
 
@@ -20,38 +20,38 @@ from bevel_tui.platforms.common.shared_names import (
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel, ExternalChaincode, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
 
-#: the channel of a network whose preset names none
+#: the channel that is created if the preset lists none
 DEFAULT_CHANNEL = "allchannel"
 #: the name of the consortium [fabric-genesis/values.yaml]
 CONSORTIUM = "SupplyChainConsortium"
 
 
 def fabric_roles(organization: Organization) -> FabricRoles:
-    """The organization's Fabric nodes, with the model's defaults for missing values."""
+    """Return an organization's Fabric node settings, with defaults for any missing values."""
     return organization.nodes("fabric", FabricRoles)
 
 
 def list_stated_ids(network: Network) -> dict[str, str]:
-    """The MSP ids that differ from those of Bevel's charts, by organization."""
+    """Return the MSP IDs that the preset sets to something other than Bevel's default, keyed by organization."""
     ids = {organization.name: fabric_roles(organization).msp_id for organization in network.organizations}
     return {name: stated for name, stated in ids.items() if stated and stated != find_msp_id({}, name)}
 
 
 def find_msp_id(stated_ids: Mapping[str, str], organization: str) -> str:
-    """The MSP id of an organization, also of one that has left. `stated_ids` are from `list_stated_ids`."""
+    """Return the MSP ID of an organization, even one that has left. `stated_ids` comes from `list_stated_ids`."""
     return stated_ids.get(organization, f"{organization}MSP")
 
 
 def find_msp_owner(stated_ids: Mapping[str, str], msp: str) -> str:
-    """The reverse of `find_msp_id`."""
+    """Return the organization that has the given MSP ID. This is the inverse of `find_msp_id`."""
     return next((name for name, stated in stated_ids.items() if stated == msp), msp.removesuffix("MSP"))
 
 
 def orderer_name(network: Network, organization: Organization, index: int) -> str:
-    """The founder's orderers are called ``orderer1``..., those of others ``orderer-<org>-1``.
+    """Return an orderer's name: ``orderer1`` and so on for the founder, or ``orderer-<org>-1`` for other organizations.
 
-    The names are unique over the network, because the genesis chart stores the certificates of other organizations'
-    orderers in files with these names, and StorageClasses are cluster-scoped.
+    The names must be unique across the network, because the genesis chart uses them as file names for the certificates
+    of other organizations' orderers, and because StorageClasses are cluster-scoped.
     """
     if organization.name == founder(network).name:
         return f"orderer{index + 1}"
@@ -59,22 +59,22 @@ def orderer_name(network: Network, organization: Organization, index: int) -> st
 
 
 def join_name(peer: str, channel: str) -> str:
-    """The release in which a peer joins a channel. [fabric-channel-join/templates/configmap.yaml]"""
+    """Return the name of the release that joins a peer to a channel. [fabric-channel-join/templates/configmap.yaml]"""
     return shorten_name(f"{peer}-{channel}", LABEL - len("-anchor-artifacts"))
 
 
 def abbreviate_channel(channel: str, chaincode: str) -> str:
-    """The channel in the names of a chaincode's Jobs. It leaves room for every version and sequence."""
+    """Shorten a channel name for use in a chaincode's Job names, leaving room for any version and sequence number."""
     return shorten_name(channel, LABEL - len(f"approvecc---{chaincode}-0123456789-9999"))
 
 
 @compute_once
 def releases(network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
-    """The releases of a Fabric organization, in the order of their installation.
+    """Return the releases of a Fabric organization in installation order.
 
-    CA, orderers, peers, console, and `genesis` in the founding organization. Then one release for each channel, named
-    after it, in which orderers join it (2.5) or which creates it (2.2); one join for each peer and channel,
-    ``<peer>-<channel>``; and the chaincodes' Jobs and servers.
+    First come the CA, orderers, peers and console, and `genesis` in the founding organization. Next is one release per
+    channel, named after it, that joins the orderers to the channel (2.5) or creates it (2.2). Last are the
+    ``<peer>-<channel>`` releases that join each peer to each channel, and the chaincode Jobs and servers.
     """
     roles = fabric_roles(organization)
     all_releases = [NamedRelease(f"{organization.name}-ca", "ca", "fabric-ca-server", 0, True)]
@@ -82,7 +82,7 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
         NamedRelease(orderer_name(network, organization, i), "orderer", "fabric-orderernode", i, True)
         for i in range(roles.orderers)
     ]
-    # a second peer0 in a cluster gets storage.enabled=false, so no peer needs its own StorageClass
+    # a second peer0 in the same cluster gets storage.enabled=false, so peers don't need their own StorageClass
     all_releases += [
         NamedRelease(f"peer{i}", "peer", "fabric-peernode", i, peer=f"peer{i}") for i in range(roles.peers)
     ]
@@ -119,7 +119,7 @@ def _list_joins(network: Network, organization: Organization) -> Iterator[NamedR
 
 @compute_once
 def releases_by_role(network: Network, organization: Organization) -> Mapping[str, tuple[NamedRelease, ...]]:
-    """The releases of a Fabric organization by their role, in the order of their installation."""
+    """Return the releases of a Fabric organization grouped by role, in installation order."""
     groups: dict[str, list[NamedRelease]] = {}
     for release in releases(network, organization):
         groups.setdefault(release.role, []).append(release)
@@ -127,7 +127,7 @@ def releases_by_role(network: Network, organization: Organization) -> Mapping[st
 
 
 def _channel_path(network: Network, channel: int) -> tuple[str | int, ...] | None:
-    """The place in the preset that names a channel. None for the default channel."""
+    """Return the path of a channel's name in the preset, or None for the default channel."""
     has_channels = isinstance(network.platform, Fabric) and network.platform.channels
     return ("platform", "channels", channel, "name") if has_channels else None
 
@@ -135,8 +135,10 @@ def _channel_path(network: Network, channel: int) -> tuple[str | int, ...] | Non
 def chaincode_releases(
     network: Network, organization: Organization, chaincode: Chaincode, index: int
 ) -> Iterator[NamedRelease]:
-    """The releases of a chaincode in an organization: its server, an installation for each peer, and an approval for each
-    channel. The first organization on a channel also has the commit and the first call."""
+    """Yield an organization's releases for a chaincode: the server, an install per peer, and an approval per channel.
+
+    The first organization on each channel also gets the releases that commit and initialize the chaincode.
+    """
     if organization.name not in chaincode.organizations:
         return
 
@@ -150,7 +152,7 @@ def chaincode_releases(
         if organization.name not in definition.organizations:
             continue
         channel = definition.channel
-        # no chaincode has two dashes in its name
+        # unambiguous, because chaincode names cannot contain two consecutive dashes
         name = chaincode.name if channel == chaincode.channel else f"{chaincode.name}--{channel}"
         yield release(channel, f"approve-{name}", "fabric-chaincode-approve")
         if organization.name == definition.organizations[0]:
@@ -159,7 +161,7 @@ def chaincode_releases(
                 yield release(channel, f"invoke-{name}", "fabric-chaincode-invoke")
 
 
-@functools.lru_cache(maxsize=1024)  # all organizations of a chaincode have equal releases
+@functools.lru_cache(maxsize=1024)  # the releases are the same in all of a chaincode's organizations
 def _name_chaincode_release(
     index: int, chaincode: str, channel: str | None, name: str, chart: str, peer: str | None = "peer0"
 ) -> NamedRelease:
@@ -171,13 +173,13 @@ def _name_chaincode_release(
 
 
 def has_system_channel(network: Network) -> bool:
-    """Whether a Fabric network has a system channel: 2.2 has one, later versions have none."""
+    """Return whether a Fabric network has a system channel, which only version 2.2 does."""
     return isinstance(network.platform, Fabric) and network.platform.version.startswith("2.2.")
 
 
 @compute_once
 def channels(network: Network) -> tuple[Channel, ...]:
-    """The channels of a Fabric network with all participants and the creator. Empty for other platforms."""
+    """Return a network's channels with their participants and creator filled in. Other platforms have none."""
     if not isinstance(network.platform, Fabric):
         return ()
     everyone = tuple(o.name for o in network.organizations if fabric_roles(o).peers)
@@ -191,10 +193,10 @@ def channels(network: Network) -> tuple[Channel, ...]:
 
 @compute_once
 def chaincodes(network: Network) -> tuple[Chaincode, ...]:
-    """The chaincodes of a Fabric network with their channels and organizations. Empty for other platforms.
+    """Return a network's chaincodes with their channels and organizations filled in. Other platforms have none.
 
-    `channel` is the first of `channels`. Unknown channels add no organizations (a rule reports them). A chaincode with `source`
-    also has `external`, with the image that a deployment builds.
+    `channel` is set to the first of `channels`. Unknown channels contribute no organizations, and are reported by a
+    preset rule. A chaincode with `source` also gets `external`, with the image that the deployment builds.
     """
     if not isinstance(network.platform, Fabric):
         return ()
@@ -202,7 +204,7 @@ def chaincodes(network: Network) -> tuple[Chaincode, ...]:
 
 
 def is_served_in_cluster(chaincode: Chaincode) -> bool:
-    """Whether the package of one of `chaincodes` contains the name of the Service that bevel-tui creates for it."""
+    """Return whether the package of a chaincode from `chaincodes` points to a Service that bevel-tui creates."""
     return chaincode.external is not None and not chaincode.external.address
 
 
@@ -223,7 +225,10 @@ def _complete_chaincode(network: Network, chaincode: Chaincode) -> Chaincode:
 
 
 def split_by_channel(network: Network, chaincode: Chaincode) -> tuple[Chaincode, ...]:
-    """One of `chaincodes` on each of its channels: with that `channel`, and those of its organizations that participate in it."""
+    """Return one copy of a chaincode per channel, with `channel` set and `organizations` limited to its participants.
+
+    The chaincode must come from `chaincodes`.
+    """
     if len(chaincode.channels) == 1:
         return (chaincode,)
     participants = {channel.name: channel.participants for channel in channels(network)}
@@ -235,8 +240,8 @@ def split_by_channel(network: Network, chaincode: Chaincode) -> tuple[Chaincode,
 
 
 def hosts(network: Network, organization: Organization, release: NamedRelease, ports: PortMap) -> tuple[NamedHost, ...]:
-    """The hosts of a Fabric node behind haproxy. None without a domain."""
-    if release.role == "chaincode":  # most releases of a large network
+    """Return the hostnames of a Fabric node behind haproxy. There are none if the organization has no domain."""
+    if release.role == "chaincode":  # shortcut for most releases in a large network
         return ()
     domain = domain_of(network, organization)
     if domain is None:
@@ -256,8 +261,10 @@ def hosts(network: Network, organization: Organization, release: NamedRelease, p
 
 
 def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str, str, int]]:
-    """Triples (kind, name, limit) for the objects that the charts name after a release. A Job's name becomes a label
-    of its pods."""
+    """Yield (kind, name, length limit) for each object that the charts name after a release.
+
+    Job names have the label limit, because they are used as a label on the Job's pods.
+    """
     name = release.name
     full = full_name(release.chart, name)
     match release.chart:
@@ -273,5 +280,5 @@ def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str,
 
 
 def read_state_database(network: Network) -> str:
-    """``couchdb`` or ``leveldb``."""
+    """Return the peers' state database, ``couchdb`` or ``leveldb``."""
     return network.platform.state_database if isinstance(network.platform, Fabric) else ""

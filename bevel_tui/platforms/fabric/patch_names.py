@@ -1,4 +1,4 @@
-"""The names of the patches in the folder `patches`. Releases store them, so they never change."""
+"""The names of the chart patches in `patches`. They are stored in releases, so they must never change."""
 
 UTF8_SUBJECT = "fabric-utf8-subject"
 FOREIGN_ORDERERS = "fabric-foreign-orderers"
@@ -35,7 +35,7 @@ SERVER_MSP = "fabric-server-msp"
 OPAQUE_PORTS = "fabric-opaque-ports"
 MSP_IDS = "fabric-msp-ids"
 
-# those for closed organizations
+# patches for closed organizations
 CA_PASSWORDS = "fabric-ca-passwords"
 ENROLMENT_PASSWORDS = "fabric-enrolment-passwords"
 OPERATIONS_ROUTE = "fabric-operations-route"

@@ -1,4 +1,4 @@
-"""Parts of the Fabric charts that several patches share, or that placeholder charts and simulations repeat."""
+"""Script and template fragments that are shared between chart patches, placeholder charts and simulations."""
 
 from __future__ import annotations
 
@@ -7,22 +7,22 @@ from bevel_tui.records.text.shell import read_script
 
 COLLECTIONS_FILE = "/opt/pdc/collections_config.json"
 SERVER_PROBE = {"tcpSocket": {"port": 9999}, "periodSeconds": 2}
-#: CouchDB reads the files of this folder in alphabetical order, after the image's file that opens the port
+#: CouchDB reads this folder in alphabetical order, so this file overrides the one in the image that opens the port
 BIND_COUCHDB_LOCALLY = r"printf '[chttpd]\\nbind_address = 127.0.0.1\\n' > /opt/couchdb/etc/local.d/zz-loopback.ini"
-#: a pattern for its entry in a Service
+#: matches CouchDB's port entry in a Service template
 COUCHDB_PORT = r"^  - protocol: TCP\n    name: couchdb\n(?:    .*\n)+?    \{\{- end \}\}\n"
 
-#: logged by ``approval_check.sh`` if an approval need not be repeated
+#: logged by ``approval_check.sh`` when the approval already exists
 KEPT_APPROVAL_LINE = 'echo "Channel ${CHANNEL_NAME} already has the approval of ${CORE_PEER_LOCALMSPID}, skipping..."'
 
-_ASK_ORDERER = (
+_LIST_CHANNELS = (
     'osnadmin channel list -o "${ORDERER_URL}" --ca-file "${OSN_TLS_CA_ROOT_CERT}" '
     '--client-cert "${ADMIN_TLS_SIGN_CERT}" --client-key "${ADMIN_TLS_PRIVATE_KEY}"'
 )
-#: waits until an orderer answers, at most a minute
-ORDERER_WAIT_LINE = f"for i in $(seq 60); do {_ASK_ORDERER} 2>&1 | grep -q 'Status: 200' && break; sleep 1; done"
+#: waits up to a minute for an orderer to respond
+ORDERER_WAIT_LINE = f"for i in $(seq 60); do {_LIST_CHANNELS} 2>&1 | grep -q 'Status: 200' && break; sleep 1; done"
 ORDERER_ABSENT_LINE = (
-    f"{_ASK_ORDERER} --channelID ${{CHANNEL_NAME}} 2>&1 | grep -q 'Status: 200' || "
+    f"{_LIST_CHANNELS} --channelID ${{CHANNEL_NAME}} 2>&1 | grep -q 'Status: 200' || "
     'ABSENT="${ABSENT} ${ORDERER_NAME}"'
 )
 EVERY_ORDERER_LINE = (
@@ -31,10 +31,16 @@ EVERY_ORDERER_LINE = (
 
 
 def read_sequence_lines() -> list[str]:
-    """The lines that set the sequence: that of the committed definition if it has this version, or else the next one."""
+    """Return the script lines that choose the sequence number.
+
+    They reuse the committed definition's number if its version matches, and take the next number otherwise.
+    """
     return read_script(definitions.__file__, "ledger_sequence.sh").strip().splitlines()
 
 
 def read_approval_check() -> str:
-    """The lines that end a Job if the channel has its approval. They first wait until the peer has all blocks, for at least ten minutes."""
+    """Return the script lines that exit the Job early if the channel already has the organization's approval.
+
+    They first wait for the peer to catch up on all blocks, and allow at least ten minutes for that.
+    """
     return read_script(__file__, "approval_check.sh").strip()

@@ -1,4 +1,4 @@
-"""The sizes of Fabric's containers, and its quorum."""
+"""Default resource requests and limits for Fabric's containers, and the role that forms its quorum."""
 
 from __future__ import annotations
 

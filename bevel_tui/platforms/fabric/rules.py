@@ -1,4 +1,4 @@
-"""Rules for Fabric's orderers, channels, users and subjects."""
+"""Validate the orderers, channels, users and certificate subjects in a Fabric preset."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ CA_SUBJECT_KEYS = ("C", "ST", "L", "O", "OU")
 
 
 def check_organization_names(network: Network) -> Iterator[PresetProblem]:
-    """The anchor peer's Job uses ``<org>MSP`` as a bare key in a jq path, so it must start with a letter and contain
-    only letters and digits.
+    """Check that organization names start with a letter and contain only letters and digits.
 
+    The anchor peer Job uses ``<org>MSP`` as an unquoted key in a jq path.
     [fabric-channel-join/templates/anchorpeer.yaml]
     """
     for i, organization in enumerate(network.organizations):
@@ -34,20 +34,21 @@ def check_organization_names(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_msp_ids(network: Network) -> Iterator[PresetProblem]:
-    """A channel tells its organizations apart by their MSP ids."""
+    """Check that MSP IDs are unique, because channels identify organizations by them."""
     stated_ids = names.list_stated_ids(network)
     owners: dict[str, str] = {}
     for i, organization in enumerate(network.organizations):
         msp = names.find_msp_id(stated_ids, organization.name)
         if owners.setdefault(msp, organization.name) != organization.name:
             path = ("organizations", i, "fabric", "msp_id")
-            yield error("organization-msp", path, f"{owners[msp]} has the MSP id {msp} too; choose another one")
+            yield error("organization-msp", path, f"MSP ID {msp} is already used by {owners[msp]}; choose another one")
 
 
 def check_orderers(network: Network) -> Iterator[PresetProblem]:
-    """The first organization needs orderers, and others can have some. All orderers form one Raft cluster.
+    """Check that the first organization has orderers, and that the total number of orderers is odd.
 
-    The genesis is created in the first organization's namespace, and organizations without orderers use its orderers.
+    The genesis block is created in the first organization's namespace, and organizations without orderers use that
+    organization's. All orderers in the network form one Raft cluster.
     """
     founder = names.fabric_roles(organizations.founder(network)).orderers
     count = sum(names.fabric_roles(organization).orderers for organization in network.organizations)
@@ -68,7 +69,7 @@ def check_orderers(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_nodes(network: Network) -> Iterator[PresetProblem]:
-    """An organization needs a peer or an orderer."""
+    """Check that each organization has a peer or an orderer, and that a CLI or users are only configured with a peer."""
     for i, organization in enumerate(network.organizations):
         roles = names.fabric_roles(organization)
         if roles.peers:
@@ -84,7 +85,7 @@ def check_nodes(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_channels(network: Network) -> Iterator[PresetProblem]:
-    """Channels need unique names, and participants that exist and have peers."""
+    """Check that channel names are unique, and that all participants exist and have peers."""
     if not isinstance(network.platform, Fabric):
         return
     peer_counts = {o.name: names.fabric_roles(o).peers for o in network.organizations}
@@ -120,20 +121,21 @@ def _check_participants(channel: Channel, peer_counts: Mapping[str, int], path: 
 
 
 def _check_consortium(first: Channel, channel: Channel, path: YamlPath) -> Iterator[PresetProblem]:
-    lacking = sorted(set(channel.participants) - set(first.participants))
-    if lacking:
+    outsiders = sorted(set(channel.participants) - set(first.participants))
+    if outsiders:
         yield error(
             "channel-consortium",
             (*path, "participants"),
-            f"{', '.join(lacking)} {'is' if len(lacking) == 1 else 'are'} not in the first channel: with Fabric "
+            f"{', '.join(outsiders)} {'is' if len(outsiders) == 1 else 'are'} not in the first channel: with Fabric "
             "2.2, only participants in the first channel can be in other channels; start the list with a channel "
             "that includes all participants",
         )
 
 
 def check_channel_hyphens(network: Network) -> Iterator[PresetProblem]:
-    """A label has the first 32 characters of a channel's name, of which the chart removes only one final hyphen.
+    """Check that a channel name still makes a valid label when it is truncated.
 
+    The charts keep the first 32 characters and strip only one trailing hyphen.
     [fabric-osnadmin-channel-create/templates/_helpers.tpl, fabric-channel-join/templates/_helpers.tpl]
     """
     for i, channel in enumerate(names.channels(network)):
@@ -159,8 +161,10 @@ def _check_creator(network: Network, channel: Channel, path: YamlPath) -> Iterat
 
 
 def check_users(network: Network) -> Iterator[PresetProblem]:
-    """A user's Secrets are ``<name>-msp`` and ``<name>-tls``, so the name must differ from those of nodes and of the
-    administrator."""
+    """Check that user names are unique and don't clash with a node or the administrator.
+
+    All of them store their credentials in Secrets named ``<name>-msp`` and ``<name>-tls``.
+    """
     for i, organization in enumerate(network.organizations):
         reserved_names = {"admin"} | {
             release.name for release in names.releases(network, organization) if release.role in ("orderer", "peer")
@@ -180,7 +184,7 @@ def check_users(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_subjects(network: Network) -> Iterator[PresetProblem]:
-    """The CA's client supports only some attributes."""
+    """Check that subjects only use the attributes that the CA's client supports."""
     for i, organization in enumerate(network.organizations):
         if organization.subject is None or not organization.subject.isprintable():
             continue
@@ -195,7 +199,10 @@ def check_subjects(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_ca_names(network: Network) -> Iterator[PresetProblem]:
-    """The common name of a CA is its host. [fabric-ca-server/templates/statefulset.yaml]"""
+    """Check that each CA's hostname is short enough to be its certificate's common name.
+
+    [fabric-ca-server/templates/statefulset.yaml]
+    """
 
     def authority(organization: Organization) -> list[str]:
         domain = organizations.domain_of(network, organization) if network.gateway.type != "none" else None
@@ -206,12 +213,12 @@ def check_ca_names(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_console_route(network: Network) -> Iterator[PresetProblem]:
-    """The console has no certificate of its own, and uses that of HAProxy Ingress."""
+    """Check that no console is used with the Gateway API, because it relies on HAProxy Ingress for its certificate."""
     if network.gateway.type != "gateway-api":
         return
     for index, organization in enumerate(network.organizations):
         if organization.nodes("fabric", FabricRoles).console:
-            text = "the console has no certificate for a listener of the Gateway; remove it, or set gateway.type to haproxy"
+            text = "the console has no certificate for a Gateway listener; remove the console, or set gateway.type to haproxy"
             yield error("gateway-setting", ("organizations", index, "fabric", "console"), text)
 
 

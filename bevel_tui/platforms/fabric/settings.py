@@ -1,4 +1,4 @@
-"""The preset's settings for a Fabric network and its organizations."""
+"""Preset settings for a Fabric network and its organizations."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from bevel_tui.records.fields import Model, Name, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
 from bevel_tui.records.variables import Variables
 
-#: Bevel's charts take a channel's name from their release, and put up to 18 characters beside it into labels
+#: Bevel's charts use the release name as the channel name, and add up to 18 characters to it in labels
 ChannelName = Annotated[str, Field(max_length=40, pattern=r"^[a-z]([a-z0-9-]*[a-z0-9])?$")]
-#: a part of a URL in a script: without characters that have a meaning in shells or URLs
+#: a URL component that is inserted into a script, so it must not contain characters that are special in shells or URLs
 Word = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._~-]+$")]
 Path = Annotated[str, Field(max_length=255, pattern=r"^[A-Za-z0-9._/-]+$")]
-#: a host, perhaps with a port, and the folders before an image's name
+#: a host with an optional port, followed by the path that precedes the image name
 REGISTRY = r"^[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$"
-#: where a chaincode's folder and its package have CouchDB indexes, and the paths of their files below it
+#: the folder with the CouchDB indexes in a chaincode's source and package, and the pattern for file paths inside it
 INDEX_FOLDER = "META-INF/statedb/couchdb/"
 INDEX_PATH = r"^(collections/[A-Za-z0-9_-]{1,100}/)?indexes/[A-Za-z0-9._-]{1,95}\.json$"
 
 
-def _join_operator(policy: object) -> object:
-    """Remove the blanks in ``AND (``, which Fabric's documentation has."""
+def _strip_operator_spaces(policy: object) -> object:
+    """Remove the spaces in ``AND (``, which is how Fabric's documentation writes policies."""
     if not isinstance(policy, str):
         return policy
     operator, parenthesis, rest = policy.partition("(")
@@ -36,21 +36,21 @@ def _join_operator(policy: object) -> object:
 
 
 SignaturePolicy = Annotated[
-    str, Field(max_length=512, pattern=r"^[A-Za-z]+\([A-Za-z0-9.,'() -]+\)$"), BeforeValidator(_join_operator)
+    str, Field(max_length=512, pattern=r"^[A-Za-z]+\([A-Za-z0-9.,'() -]+\)$"), BeforeValidator(_strip_operator_spaces)
 ]
 
 
 class Batch(Model):
-    """When the orderers cut a block. A field that you omit keeps its value in the channel."""
+    """Settings that control when the orderers cut a block. Omitted fields keep their current value in the channel."""
 
     timeout: Annotated[str, Field(pattern=r"^[1-9][0-9]{0,4}(ms|s|m)$", examples=["500ms"])] | None = Field(
-        None, description="Longest time that a transaction waits for others. A new channel has 2s."
+        None, description="Maximum time to wait for more transactions. New channels start with 2s."
     )
     max_messages: Annotated[int, Field(ge=1, le=100_000)] | None = Field(
-        None, description="Largest number of transactions in a block. A new channel has 10."
+        None, description="Maximum number of transactions in a block. New channels start with 10."
     )
     preferred_kib: Annotated[int, Field(ge=1, le=98 * 1024)] | None = Field(
-        None, description="Block size in KiB at which the orderers cut a block. A new channel has 1024."
+        None, description="Block size in KiB at which the orderers cut a block. New channels start with 1024."
     )
 
 
@@ -65,7 +65,7 @@ class Channel(Model):
         None,
         description="Participant whose peer creates the channel (Fabric 2.2 only). Default: the first participant.",
     )
-    batch: Batch | None = Field(None, description="When the orderers cut a block. You can change it later.")
+    batch: Batch | None = Field(None, description="Controls when the orderers cut a block. You can change it later.")
 
 
 class Repository(Model):
@@ -113,10 +113,10 @@ class ExternalChaincode(Model):
 
 
 class Collection(Model):
-    """A private data collection. Only the peers of its organizations store the data; the channel has hashes."""
+    """A private data collection. Only the listed organizations' peers store the data; the channel only stores hashes."""
 
     name: Annotated[str, Field(max_length=100, pattern=r"^[A-Za-z0-9-][A-Za-z0-9_-]*$")] = Field(
-        description="Name of the collection in the chaincode."
+        description="Name of the collection, as used in the chaincode."
     )
     organizations: tuple[Name, ...] = Field(
         description="Organizations whose peers store the data.", min_length=1, max_length=100
@@ -146,17 +146,19 @@ class Collection(Model):
 
 @dataclass(frozen=True, slots=True)
 class _Origin:
-    """Where a preset was read. Equal presets in different folders stay equal."""
+    """The folder that a preset was loaded from. It is ignored in comparisons, so identical presets remain equal."""
 
     folder: pathlib.Path | None = field(default=None, compare=False)
 
 
 class Chaincode(Model):
-    """A chaincode. Bevel's Jobs install, approve and commit it. If `init` is set, they also invoke it once. Set one of `source`
-    (bevel-tui builds a server), `external` (you provide a server) and `repository` (the peers build the chaincode).
+    """A chaincode, which Bevel's Jobs install, approve and commit.
+
+    If `init` is set, they also invoke it once. Set exactly one of `source` (bevel-tui builds a server), `external` (you
+    provide a server) or `repository` (the peers build the chaincode).
     """
 
-    # the Job installchaincode-peer19-<name>-<version> must fit into a label
+    # the Job name installchaincode-peer19-<name>-<version> must fit in a label
     name: Annotated[str, Field(max_length=28, pattern=r"^[a-z]([a-z0-9]|-[a-z0-9])*$")] = Field(
         description="Name of the chaincode."
     )
@@ -172,7 +174,9 @@ class Chaincode(Model):
         None, description="Channel that the chaincode runs on. Default: the first channel."
     )
     channels: tuple[ChannelName, ...] = Field(
-        (), description="Several channels that the chaincode runs on, instead of `channel`.", max_length=50
+        (),
+        description="Channels that the chaincode runs on. Use instead of `channel` for more than one.",
+        max_length=50,
     )
     organizations: tuple[Name, ...] = Field(
         (),
@@ -186,11 +190,11 @@ class Chaincode(Model):
     main_directory: Path = Field("cmd", description="Path to the main package, relative to the chaincode's folder.")
     source: Annotated[str, Field(min_length=1, max_length=1024, pattern=r"^[^\x00-\x1f]+$")] | None = Field(
         None,
-        description="Folder with the Go, Node.js or Java code, relative to the preset's file. `deploy` builds an image from it.",
+        description="Folder with the Go, Node.js or Java code, relative to the preset file. `deploy` builds an image from it.",
     )
     registry: Annotated[str, Field(max_length=200, pattern=REGISTRY)] | None = Field(
         None,
-        description="Where `deploy` pushes the image of `source`, for example registry.example.com/team. Default: `registry.server`.",
+        description="Where `deploy` pushes the image built from `source`, for example registry.example.com/team. Default: `registry.server`.",
     )
     repository: Repository | None = Field(None, description="Git repository that contains the source code.")
     external: ExternalChaincode | None = Field(
@@ -198,8 +202,8 @@ class Chaincode(Model):
     )
     env: Variables = Field(
         {},
-        description="Environment variables of its server, as texts or secret references. They take precedence over those "
-        "of the role `chaincode`. A change restarts the server, and needs no new version or sequence.",
+        description="Environment variables for the chaincode server, as strings or secret references. They override those "
+        "of the `chaincode` role. Changing them restarts the server, but needs no new version or sequence.",
     )
     endorsement: SignaturePolicy | None = Field(
         None,
@@ -209,7 +213,7 @@ class Chaincode(Model):
     )
     collections: tuple[Collection, ...] = Field((), description="Private data collections.", max_length=100)
     indexes: dict[Annotated[str, Field(pattern=INDEX_PATH)], str] = Field(
-        {}, description="CouchDB indexes. Omit this field: `deploy` reads them from the folder `META-INF` in `source`."
+        {}, description="CouchDB indexes. Omit this field: `deploy` reads them from the `META-INF` folder in `source`."
     )
     init: tuple[Annotated[str, Field(max_length=4096)], ...] | None = Field(
         None,
@@ -226,29 +230,35 @@ class Chaincode(Model):
     _origin: _Origin = PrivateAttr(_Origin())
 
     def model_post_init(self, context: object, /) -> None:
-        """Keep the preset's folder, which `network.load` passes as the context of the validation."""
+        """Remember the preset's folder, which `network.load` passes as the validation context."""
         if isinstance(context, pathlib.Path):
             self._origin = _Origin(context)
 
     @property
     def preset_folder(self) -> pathlib.Path | None:
-        """The folder of the file that describes the chaincode. None if it comes from a record or a program."""
+        """The folder of the preset that defines the chaincode, or None if it came from a record or was built in code."""
         return self._origin.folder
 
     def with_source_version(self, version: str, indexes: dict[str, str]) -> Chaincode:
-        """A copy with the version and the indexes that its folder has now. It has a `preset_folder`, so that nobody takes it for a record."""
+        """Return a copy with the given version and indexes from the source folder.
+
+        The copy always has a `preset_folder`, so that it is not mistaken for a chaincode loaded from a record.
+        """
         chaincode = self.model_copy(update={"version": version, "indexes": indexes})
         chaincode._origin = _Origin(self.preset_folder or pathlib.Path())
         return chaincode
 
     @property
     def has_source_version(self) -> bool:
-        """Whether `version` has the form that a deployment computes from `source`."""
+        """Whether `version` looks like a hash that a deployment computed from `source`."""
         return re.fullmatch(r"h[0-9a-f]{9}", self.version) is not None
 
     @property
     def server_image(self) -> str | None:
-        """The image of the server that bevel-tui runs for it. With `source`, only `names.chaincodes` have it."""
+        """The image of the chaincode server that bevel-tui runs.
+
+        With `source`, it is only set by `names.chaincodes`.
+        """
         return self.external.image if self.external else None
 
     @model_validator(mode="after")
@@ -256,15 +266,17 @@ class Chaincode(Model):
         if [self.source, self.repository, self.external].count(None) != 2:
             raise ValueError("exactly one of source, repository and external must be specified")
         if self.channel and self.channels:
-            raise ValueError("specify either channel or channels")
+            raise ValueError("specify either channel or channels, not both")
         if self.env and self.source is None and not self.server_image:
-            raise ValueError("env is only for a server that bevel-tui runs: a chaincode with source or external.image")
+            raise ValueError(
+                "env requires source or external.image, because it only applies to servers that bevel-tui runs"
+            )
         if self.source is None and self.registry is not None:
-            raise ValueError("registry is only for a chaincode with source")
+            raise ValueError("registry can only be used together with source")
         if self.source is not None and (self.sequence != 1 or not (self.version == "1" or self.has_source_version)):
-            raise ValueError("omit version and sequence: with source, they follow from the code")
+            raise ValueError("omit version and sequence: with source, they are set automatically")
         if self.indexes and not (self.source and self.has_source_version):
-            raise ValueError("omit indexes: they come from META-INF/statedb/couchdb in the folder of source")
+            raise ValueError("omit indexes: they are read from META-INF/statedb/couchdb in the source folder")
         return self
 
     @model_validator(mode="after")
@@ -297,12 +309,12 @@ class Fabric(PlatformSettings):
     version: str = Field(
         "2.5.4",
         description=f"Version of the orderers and peers: {images.SUPPORTED_VERSIONS}. "
-        "Default: a new network gets the latest release of 2.5, and a running one keeps its version.",
+        "Default: the latest 2.5 release for a new network; a running network keeps its version.",
     )
     state_database: Literal["couchdb", "leveldb"] = Field(
         "couchdb",
-        description="The peers' database. `couchdb` lets chaincodes query JSON. `leveldb` is faster and needs no container. "
-        "A running network cannot change it.",
+        description="The peers' state database. `couchdb` supports JSON queries; `leveldb` is faster and needs no extra container. "
+        "You cannot change it later.",
     )
     channels: tuple[Channel, ...] = Field(
         (),
@@ -335,11 +347,12 @@ class FabricRoles(Model):
     peers: Annotated[int, Field(ge=0, le=20)] = Field(
         1, description="Number of peers. The first peer is the anchor peer."
     )
-    # Bevel's Job for the anchor peer uses the id as a bare key in a jq path [fabric-channel-join/templates/anchorpeer.yaml]
+    # Bevel's anchor peer Job uses the ID as an unquoted key in a jq path
+    # [fabric-channel-join/templates/anchorpeer.yaml]
     msp_id: Annotated[str, Field(max_length=64, pattern=r"^[A-Za-z][A-Za-z0-9]*$", examples=["Org1MSP"])] | None = (
         Field(
             None,
-            description="The organization's id in channels, policies and chaincodes. Default: its name followed by `MSP`. "
+            description="The organization's ID in channels, policies and chaincodes. Default: its name followed by `MSP`. "
             "You cannot change it later.",
         )
     )

@@ -1,1 +1,1 @@
-"""Calls of chaincodes through the Gateway service of a peer, and the client program that does the same."""
+"""Call chaincodes through a peer's Gateway service, and generate a sample client that does the same."""

@@ -1,4 +1,4 @@
-"""Fabric's module `contracts`: who calls which chaincode on which channel, and the results for users."""
+"""Implement the `contract` commands for Fabric: choose the channel and sender, make the call, and report the result."""
 
 from __future__ import annotations
 
@@ -34,14 +34,15 @@ from bevel_tui.records.text.spelling_suggestions import suggest_word
 __all__ = ["OPTIONS", "RUN_CLIENT", "add_to_preset", "deploy", "invoke", "list_contracts", "query", "read_client_files"]
 
 OPTIONS = frozenset({"channel", "user", "transient", "endorsers", "registry", "collections", "policy"})
-#: the peers' own chaincode that keeps the definitions, and a function that the contract API of every language has
+#: the system chaincode that stores chaincode definitions, and a function that the contract API provides in every
+#: language
 LIFECYCLE = "_lifecycle"
 METADATA = "org.hyperledger.fabric:GetMetadata"
 _NOT_RUN = "The sandbox does not run your code: it accepts every call, stores no data and returns nothing."
 
 
 async def list_contracts(network: Network, access: ContractAccess) -> Sequence[Contract]:
-    """The preset's chaincodes on the channels of this operator's organizations."""
+    """Return the preset's chaincodes on the channels that this operator's organizations participate in."""
     own_names = {organization.name for organization in network.organizations if organization.managed}
     own_channels = {channel.name for channel in channels(network) if own_names.intersection(channel.participants)}
     return [
@@ -53,10 +54,10 @@ async def list_contracts(network: Network, access: ContractAccess) -> Sequence[C
 
 
 async def deploy(network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
-    """Report the definition that the channel has after a deployment."""
+    """Report the chaincode definition that is committed on the channel after a deployment."""
     name = choose_name(network, source)
     chaincode = next(one for one in chaincodes(read_versions(network)) if one.name == name)
-    channel, organization = _choose_place(
+    channel, organization = _choose_channel_and_sender(
         network, access, ContractCall(contract=name, channel=source.channel, organization=source.organization)
     )
     details: dict[str, DetailValue] = {"image": str(chaincode.server_image)}
@@ -78,8 +79,8 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
 
 
 async def query(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
-    """Call a function at one peer."""
-    channel, organization = _choose_place(network, access, call)
+    """Evaluate a chaincode function on one peer, without sending a transaction."""
+    channel, organization = _choose_channel_and_sender(network, access, call)
     proposal = _make_proposal(network, call, channel)
     async with open_gateway(network, access, organization, call.user) as gateway:
         await _require_chaincode(network, gateway, proposal)
@@ -89,14 +90,14 @@ async def query(network: Network, access: ContractAccess, call: ContractCall) ->
 
 async def invoke(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
     """Send a transaction, and wait until the organization's peer has committed it."""
-    channel, organization = _choose_place(network, access, call)
+    channel, organization = _choose_channel_and_sender(network, access, call)
     proposal = _make_proposal(network, call, channel)
     async with open_gateway(network, access, organization, call.user) as gateway:
         if call.contract:
             await _require_chaincode(network, gateway, proposal)
             committed = await gateway.submit(proposal)
         else:
-            proposal, committed = await _send_test(network, gateway, channel.name)
+            proposal, committed = await _send_test_transaction(network, gateway, channel.name)
     endorsed = committed.endorsed
     event_name, event_payload = endorsed.event
     endorsers = sorted(find_msp_owner(list_stated_ids(network), msp) for msp in endorsed.endorsers)
@@ -109,8 +110,13 @@ async def invoke(network: Network, access: ContractAccess, call: ContractCall) -
     )
 
 
-async def _send_test(network: Network, gateway: PeerGateway, channel: str) -> tuple[ChaincodeProposal, Committed]:
-    """A transaction that changes nothing: of the channel's first chaincode if it uses the contract API, or else of the peers' own."""
+async def _send_test_transaction(
+    network: Network, gateway: PeerGateway, channel: str
+) -> tuple[ChaincodeProposal, Committed]:
+    """Submit a test transaction that changes no data.
+
+    It calls the channel's first chaincode if that uses the contract API, and the lifecycle system chaincode otherwise.
+    """
     chaincode = next((one for one in chaincodes(network) if channel in one.channels), None)
     if chaincode is None:
         proposal = ChaincodeProposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b""))
@@ -123,12 +129,17 @@ async def _send_test(network: Network, gateway: PeerGateway, channel: str) -> tu
     return proposal, await gateway.submit(proposal)
 
 
-def _choose_place(network: Network, access: ContractAccess, call: ContractCall) -> tuple[Channel, Organization]:
-    """The channel of a call, and the organization that sends it. Those that run the chaincode come first. Raises BevelError."""
+def _choose_channel_and_sender(
+    network: Network, access: ContractAccess, call: ContractCall
+) -> tuple[Channel, Organization]:
+    """Return the channel for a call and the organization to send it from, preferring one that runs the chaincode.
+
+    Raise BevelError if there is none.
+    """
     if has_system_channel(network):
         raise BevelError(
             Code.USAGE,
-            "Fabric 2.2 peers have no Gateway service.",
+            "Fabric 2.2 peers do not have the Gateway service.",
             remedy="Call chaincodes with the `peer` command (`fabric.cli: true`).",
         )
     chaincode = next((chaincode for chaincode in chaincodes(network) if chaincode.name == call.contract), None)
@@ -146,18 +157,23 @@ def _choose_place(network: Network, access: ContractAccess, call: ContractCall) 
     )
 
 
-def _list_channels(network: Network, chaincode: Chaincode | None, stated: str) -> list[Channel]:
-    """The stated channel, or else all on which a call is possible, the preferred one first. Raises BevelError."""
+def _list_channels(network: Network, chaincode: Chaincode | None, requested: str) -> list[Channel]:
+    """Return the requested channel or, if none was given, all possible channels in order of preference.
+
+    Raise BevelError if the requested channel is not one of them.
+    """
     by_name = {channel.name: channel for channel in channels(network)}
     if chaincode is not None:
         by_name = {name: by_name[name] for name in chaincode.channels if name in by_name}
-    if not stated:
+    if not requested:
         return list(by_name.values())
-    if stated not in by_name:
-        owner = f"Network {network.name}" if chaincode is None else f"Chaincode {chaincode.name}"
-        remedy = f"Use one of: {', '.join(by_name)}."
-        raise BevelError(Code.USAGE, f"{owner} has no channel {printable(stated)}.", remedy=remedy)
-    return [by_name[stated]]
+    if requested not in by_name:
+        if chaincode is None:
+            message = f"Network {network.name} has no channel named {printable(requested)}."
+        else:
+            message = f"Chaincode {chaincode.name} is not on channel {printable(requested)}."
+        raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(by_name)}.")
+    return [by_name[requested]]
 
 
 def _list_hosts(network: Network, chaincode: Chaincode | None, channel: Channel) -> Sequence[str]:
@@ -167,7 +183,7 @@ def _list_hosts(network: Network, chaincode: Chaincode | None, channel: Channel)
 
 def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> ChaincodeProposal:
     if call.contract and not call.function:
-        raise BevelError(Code.USAGE, f"A call of {printable(call.contract)} needs the name of a function.")
+        raise BevelError(Code.USAGE, f"A function name is required to call {printable(call.contract)}.")
     for name in call.endorsers:
         if name not in channel.participants:
             message = f"{printable(name)} cannot endorse, because it does not participate in channel {channel.name}."
@@ -177,22 +193,25 @@ def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> Ch
 
 
 async def _require_chaincode(network: Network, gateway: PeerGateway, proposal: ChaincodeProposal) -> None:
-    """A chaincode that the preset lacks can be called if the channel has it, as in an adopted network. Raises BevelError(USAGE)."""
+    """Raise BevelError(USAGE) unless the chaincode is in the preset or, as in an adopted network, on the channel."""
     if any(chaincode.name == proposal.chaincode for chaincode in chaincodes(network)):
         return
     names = await _read_definitions(gateway, proposal.channel)
     if proposal.chaincode not in names:
         raise BevelError(
             Code.USAGE,
-            f"Channel {proposal.channel} has no chaincode {printable(proposal.chaincode)}{suggest_word(proposal.chaincode, names)}",
-            remedy="Correct the name or the channel, or deploy the chaincode: bevel-tui contract deploy FOLDER",
+            f"Channel {proposal.channel} has no chaincode named {printable(proposal.chaincode)}{suggest_word(proposal.chaincode, names)}",
+            remedy="Check the name and the channel, or deploy the chaincode: bevel-tui contract deploy FOLDER",
         )
 
 
 async def _read_definitions(gateway: PeerGateway, channel: str) -> dict[str, bytes]:
-    """The channel's definitions by name [fabric-protos: peer/lifecycle/lifecycle.proto, QueryChaincodeDefinitionsResult]."""
-    answer = await gateway.evaluate(ChaincodeProposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b"")))
-    return {read_text(definition, 1): definition for definition in read_fields(answer).get(1, ())}
+    """Return a channel's chaincode definitions by name.
+
+    [fabric-protos: peer/lifecycle/lifecycle.proto, QueryChaincodeDefinitionsResult]
+    """
+    response = await gateway.evaluate(ChaincodeProposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b"")))
+    return {read_text(definition, 1): definition for definition in read_fields(response).get(1, ())}
 
 
 def _make_result(
@@ -210,13 +229,16 @@ def _make_result(
 
 
 def decode_payload(payload: bytes) -> object:
-    """A chaincode's answer as JSON data: an object or a list if it is one, or else its text. Other bytes are ``{"base64": ...}``."""
+    """Convert a chaincode's response to JSON data.
+
+    JSON objects and lists are parsed, other text is returned as is, and binary data becomes ``{"base64": ...}``.
+    """
     try:
         text = payload.decode()
     except UnicodeDecodeError:
         return {"base64": base64.b64encode(payload).decode()}
     try:
-        # a text such as 1e5 or 0.10 must stay what it is
+        # don't parse scalars, because text such as 1e5 or 0.10 must not be reformatted
         return json.loads(text, parse_constant=str) if text.lstrip()[:1] in ("{", "[") else text or None
     except (ValueError, RecursionError):
         return text

@@ -1,7 +1,7 @@
-"""The client program that `bevel-tui connect` writes, for the Fabric Gateway SDK for Node.js.
+"""Generate the sample client that `bevel-tui connect` writes, which uses the Fabric Gateway SDK for Node.js.
 
-The program is the same for every network. Addresses, certificates and names are in its settings file. Scripts take
-every ``*.json`` in the folder for a connection profile, so the client has no such file and no subfolder.
+The client code is the same for every network; addresses, certificates and names go into its settings file. Scripts
+treat every ``*.json`` file in the folder as a connection profile, so the client has no JSON files and no subfolders.
 """
 
 from __future__ import annotations
@@ -35,11 +35,14 @@ RUN_CLIENT = f"npm install --prefix . {_PACKAGES} && node client.mjs"
 async def read_client_files(
     network: Network, access: ContractAccess, identity: ClientIdentity | None
 ) -> Mapping[str, str]:
-    """The client's files. Only `identity` adds a certificate and a private key. Raises BevelError."""
+    """Return the client's files by name. A certificate and private key are only included if `identity` is given.
+
+    Raise BevelError if the network cannot serve a client.
+    """
     if has_system_channel(network):
         raise BevelError(
             Code.USAGE,
-            "Fabric 2.2 peers have no Gateway service, which the client program needs.",
+            "The client requires the Gateway service, which Fabric 2.2 peers do not have.",
             remedy="Omit --identity.",
         )
     organization = _choose_organization(network, access, identity)
@@ -65,11 +68,12 @@ def _choose_organization(network: Network, access: ContractAccess, identity: Cli
         if organization.managed and fabric_roles(organization).peers
     ]
     for organization in own:
-        if organization.name == identity.organization if identity else organization.cluster in access.clusters:
+        is_match = organization.name == identity.organization if identity else organization.cluster in access.clusters
+        if is_match:
             return organization
-    message = "None of your organizations has a peer for a client."
+    message = "None of your organizations has a peer that a client can connect to."
     if identity:
-        message = f"{identity.organization} has no peer for a client."
+        message = f"{identity.organization} has no peer that a client can connect to."
     raise BevelError(
         Code.USAGE, message, remedy=f"Organizations with peers: {', '.join(o.name for o in own) or 'none'}."
     )

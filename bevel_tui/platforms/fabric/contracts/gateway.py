@@ -1,7 +1,7 @@
-"""Calls through the Gateway service of an organization's peer, which chooses the endorsers as it does for Fabric's SDKs.
+"""Call chaincodes through a peer's Gateway service, which selects the endorsers just as it does for Fabric's SDKs.
 
-This machine signs, with a key that it reads from the cluster and keeps only in memory. A pod with Fabric's `peer` command would need
-transient data in its arguments, and would write private results to its log.
+Requests are signed locally, with a key that is read from the cluster and only held in memory. Running Fabric's `peer`
+command in a pod would expose transient data in the pod's arguments and private results in its log.
 """
 
 from __future__ import annotations
@@ -34,10 +34,11 @@ from bevel_tui.records.steps import ObjectRef
 
 ADMINISTRATOR = "admin"
 PEER_PORT = 7051
-#: seconds for an endorsement, which a peer ends after 30 s, and for a commit, which waits for the channel's batch timeout
+#: timeouts for an endorsement, which a peer aborts after 30 s, and for a commit, which waits for the channel's batch
+#: timeout
 _CALL_SECONDS = 70
 _COMMIT_SECONDS = 180
-#: Peers learn by gossip who has a new definition. Until then, the gateway answers with one of these texts
+#: the errors that the gateway returns until the peers have learned through gossip who has a new definition
 _NOT_DISCOVERED = (
     "no combination of peers",
     "no peers available",
@@ -45,24 +46,24 @@ _NOT_DISCOVERED = (
     "No metadata was found",
 )
 _DISCOVERY_SECONDS = 15
-#: a text in the gateway's refusal, or a validation code -> the remedy
+#: remedies, keyed by a substring of the gateway's error or by a validation code
 _REMEDIES = {
-    "to protect transient data": "The policy needs an organization that may not store this data. If it may see the data, name each "
-    "endorsing organization with --endorser. Otherwise, give the collection an `endorsement` of its own.",
-    "could not launch chaincode": "To find out why the chaincode's server does not respond, run `bevel-tui diagnose`.",
-    "ProposalResponsePayloads do not match": "The peers computed different results. A chaincode must not use clocks, random numbers or the order of a map.",
-    "ENDORSEMENT_POLICY_FAILURE": "The ledger's data is unchanged. Omit --endorser, or name organizations that satisfy the policy.",
+    "to protect transient data": "The policy requires an organization that is not allowed to store this data. If it may see the data, "
+    "list every endorser with --endorser. Otherwise, give the collection its own `endorsement` policy.",
+    "could not launch chaincode": "To find out why the chaincode server is not responding, run `bevel-tui diagnose`.",
+    "ProposalResponsePayloads do not match": "The peers computed different results. A chaincode must not depend on clocks, random numbers or map order.",
+    "ENDORSEMENT_POLICY_FAILURE": "No ledger data was changed. Omit --endorser, or list organizations that satisfy the policy.",
     "READ_CONFLICT": "Another transaction changed the same keys first. Send the transaction again.",
     **dict.fromkeys(
         _NOT_DISCOVERED,
-        "Each endorsing organization needs a running peer. To find a missing one, run `bevel-tui check`.",
+        "Each endorsing organization needs a running peer. To see which is down, run `bevel-tui check`.",
     ),
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Committed:
-    """A valid transaction in a block."""
+    """A transaction that was committed to a block and marked as valid."""
 
     transaction: str
     block: int
@@ -71,7 +72,10 @@ class Committed:
 
 @dataclass(frozen=True, slots=True)
 class PeerGateway:
-    """A connection to a peer, and the user who signs. `peer` names it in messages. All calls raise BevelError."""
+    """A connection to a peer's Gateway service, with the identity that signs the requests.
+
+    `peer` is the peer's name for use in messages. All calls raise BevelError on failure.
+    """
 
     connection: GrpcConnection
     signer: Signer
@@ -79,7 +83,7 @@ class PeerGateway:
     access: ContractAccess
 
     async def evaluate(self, proposal: ChaincodeProposal) -> bytes:
-        """What the function returns, without a transaction."""
+        """Return the result of a chaincode function without sending a transaction."""
         _, response = await self._propose(messages.EVALUATE, proposal)
         return read_bytes(response, 1, 3)
 
@@ -94,12 +98,12 @@ class PeerGateway:
             request = messages.make_status_request(transaction, channel, self.signer)
             status = await self.connection.call(messages.COMMIT_STATUS, request, _COMMIT_SECONDS)
         except GrpcError as error:
-            # an orderer may have taken the transaction before the call failed
+            # an orderer may have accepted the transaction before the call failed
             raise BevelError(
                 Code.TIMEOUT if error.status == Status.DEADLINE_EXCEEDED else Code.LEDGER_UNREACHABLE,
-                f"Transaction {transaction} was endorsed, but {self.peer} has not confirmed its commit.",
-                details=_describe_refusal(error),
-                remedy=f"Before you send it again, check whether the ledger has it: bevel-tui ledger {transaction}",
+                f"Transaction {transaction} was endorsed, but {self.peer} did not confirm that it was committed.",
+                details=_describe_rejection(error),
+                remedy=f"Before resending it, check whether it is on the ledger: bevel-tui ledger {transaction}",
             ) from None
         code = read_number(status, 1)
         block = read_number(status, 2)
@@ -114,7 +118,10 @@ class PeerGateway:
         return Committed(transaction, block, endorsed)
 
     async def _propose(self, path: str, proposal: ChaincodeProposal) -> tuple[str, bytes]:
-        """The transaction's id and the response. A proposal changes nothing, so it can be repeated."""
+        """Send a proposal and return the transaction ID and the response.
+
+        Proposals change nothing, so retrying is safe.
+        """
         waited_seconds = 0
         while True:
             transaction, request = messages.make_proposal_request(
@@ -129,22 +136,23 @@ class PeerGateway:
             waited_seconds += 1
 
     def _make_error(self, proposal: ChaincodeProposal, error: GrpcError) -> BevelError:
-        details = _describe_refusal(error)
+        details = _describe_rejection(error)
         function = proposal.arguments[0]
-        subject = f"{printable(function) if isinstance(function, str) else 'a function'} of {proposal.chaincode} on channel {proposal.channel}"
+        function_name = printable(function) if isinstance(function, str) else "a function"
+        subject = f"{function_name} in {proposal.chaincode} on channel {proposal.channel}"
         if error.status in (Status.UNAVAILABLE, Status.DEADLINE_EXCEEDED):
             return BevelError(
-                Code.LEDGER_UNREACHABLE, f"The call of {subject} through {self.peer} got no answer.", details=details
+                Code.LEDGER_UNREACHABLE, f"The call to {subject} through {self.peer} got no response.", details=details
             )
         return BevelError(
             Code.CONTRACT_REFUSED,
-            f"The call of {subject} was refused.",
+            f"The call to {subject} was rejected.",
             details=details,
             remedy=_find_remedy(" ".join(details)),
         )
 
 
-def _describe_refusal(error: GrpcError) -> tuple[str, ...]:
+def _describe_rejection(error: GrpcError) -> tuple[str, ...]:
     return tuple(printable(line, 2000) for line in messages.read_refusals(error.details) or [error.message])
 
 
@@ -153,10 +161,15 @@ def _find_remedy(reason: str) -> str | None:
 
 
 async def read_signer(network: Network, access: ContractAccess, organization: Organization, user: str) -> Signer:
-    """The identity of a user in the preset, or of the administrator if `user` is empty. Raises BevelError."""
+    """Return the signing identity of a user in the preset, or of the administrator if `user` is empty.
+
+    Raise BevelError if the user is unknown or the key cannot be read.
+    """
     users = (ADMINISTRATOR, *(one.name for one in fabric_roles(organization).users))
     if user and user not in users:
-        remedy = f"Use one of: {', '.join(users)}. To get another user, add it to `fabric.users` of the organization, and deploy."
+        remedy = (
+            f"Use one of: {', '.join(users)}. To create a user, add it to the organization's `fabric.users` and deploy."
+        )
         raise BevelError(Code.USAGE, f"{organization.name} has no user named {printable(user)}.", remedy=remedy)
     ref = ObjectRef("v1", "Secret", f"{user or ADMINISTRATOR}-msp", namespace_of(network, organization))
     certificate, key = await _read_secret(access, organization.cluster, ref, "signcerts", "keystore")
@@ -164,14 +177,14 @@ async def read_signer(network: Network, access: ContractAccess, organization: Or
     try:
         signer.sign(b"")
     except (ValueError, TypeError):
-        message = f"Secret {ref.namespace}/{ref.name} contains no ECDSA key."
+        message = f"Secret {ref.namespace}/{ref.name} does not contain an ECDSA key."
         raise BevelError(Code.USAGE, message, remedy="Restore the Secret from a backup, or use another user.") from None
     return signer
 
 
 async def _read_secret(access: ContractAccess, cluster: str, ref: ObjectRef, *keys: str) -> list[bytes]:
     if cluster not in access.clusters:
-        raise BevelError(Code.CLUSTER_UNREACHABLE, f"Cluster {cluster} cannot be read.")
+        raise BevelError(Code.CLUSTER_UNREACHABLE, f"Cannot read from cluster {cluster}.")
     data = KubeObject(await access.get_object(cluster, ref)).data
     if not all(data.get(key) for key in keys):
         message = f"Cluster {cluster} has no Secret {ref.namespace}/{ref.name} with {' and '.join(keys)}."
@@ -180,7 +193,7 @@ async def _read_secret(access: ContractAccess, cluster: str, ref: ObjectRef, *ke
 
 
 async def list_peers(network: Network, access: ContractAccess, organization: Organization) -> list[NodeAccess]:
-    """The peers of an organization."""
+    """Return the peers of an organization."""
     names = {release.name for release in FabricView(network).of_role(organization, "peer")}
     nodes = await access.nodes("fabric-grpc")
     return [
@@ -189,7 +202,10 @@ async def list_peers(network: Network, access: ContractAccess, organization: Org
 
 
 async def read_authority(access: ContractAccess, peer: NodeAccess) -> str:
-    """The certificate (PEM) of the CA that has issued a peer's TLS certificate. Raises BevelError."""
+    """Return the PEM certificate of the CA that issued a peer's TLS certificate.
+
+    Raise BevelError if it cannot be read.
+    """
     if peer.trust is not None or peer.endpoint.trust is None:
         return peer.trust.pem if peer.trust else ""
     (certificate,) = await _read_secret(access, peer.endpoint.cluster, *peer.endpoint.trust)
@@ -197,7 +213,7 @@ async def read_authority(access: ContractAccess, peer: NodeAccess) -> str:
 
 
 def name_pod(peer: NodeAccess) -> str:
-    """The name of a peer's pod."""
+    """Return the name of a peer's pod."""
     return f"{whole_name('fabric-peernode', peer.endpoint.release)}-0"
 
 
@@ -205,12 +221,15 @@ def name_pod(peer: NodeAccess) -> str:
 async def open_gateway(
     network: Network, access: ContractAccess, organization: Organization, user: str = ""
 ) -> AsyncIterator[PeerGateway]:
-    """Connect to the first peer that answers: by its public name, or else through the API server. Raises BevelError."""
+    """Connect to the first of the organization's peers that responds, and raise BevelError if none does.
+
+    The peers' public hostnames are tried first, then port forwarding through the API server.
+    """
     signer = await read_signer(network, access, organization, user)
     peers = await list_peers(network, access, organization)
-    ways = [(peer, peer.target) for peer in peers if peer.target is not None] + [(peer, None) for peer in peers]
+    routes = [(peer, peer.target) for peer in peers if peer.target is not None] + [(peer, None) for peer in peers]
     reasons = []
-    for peer, public_target in ways:
+    for peer, public_target in routes:
         async with AsyncExitStack() as stack:
             endpoint = peer.endpoint
             try:
@@ -222,8 +241,9 @@ async def open_gateway(
                     target = Target(endpoint.host, port, "127.0.0.1", Dialer(), network.probe.timeout)
                 connection = await stack.enter_async_context(connect_grpc(target, await read_authority(access, peer)))
             except (ProbeError, LedgerUnreadable) as error:
-                reasons.append(f"{endpoint.host if public_target else f'pod {name_pod(peer)}'}: {error}")
+                address = endpoint.host if public_target else f"pod {name_pod(peer)}"
+                reasons.append(f"{address}: {error}")
                 continue
-            yield PeerGateway(connection, signer, f"{endpoint.release} of {organization.name}", access)
+            yield PeerGateway(connection, signer, f"{organization.name}/{endpoint.release}", access)
             return
-    raise BevelError(Code.LEDGER_UNREACHABLE, f"No peer of {organization.name} responds.", details=tuple(reasons))
+    raise BevelError(Code.LEDGER_UNREACHABLE, f"None of {organization.name}'s peers responded.", details=tuple(reasons))

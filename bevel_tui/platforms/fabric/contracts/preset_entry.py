@@ -1,4 +1,4 @@
-"""The entry of a preset for `bevel-tui contract deploy`: a new chaincode, or the changes of one that the preset has."""
+"""Add a chaincode to a preset, or update its existing entry, for `bevel-tui contract deploy`."""
 
 from __future__ import annotations
 
@@ -23,19 +23,26 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path, printable
 from bevel_tui.records.text import text_files
 
-#: the fields of an entry that a folder replaces
+#: the fields that are dropped from an existing entry, because the source folder supersedes them
 _REPLACED = {"external", "repository", "version", "sequence", "indexes"}
 
 
 def choose_name(network: Network, source: ContractSource, preset_folder: Path | None = None) -> str:
-    """The stated name, that of the chaincode with this folder, or the folder's name in the form of a chaincode's."""
+    """Return the name of the chaincode to deploy.
+
+    Unless a name is given, use that of the chaincode with the same source folder, or else derive one from the folder
+    name.
+    """
     folder = source.path.resolve()
     same = (one.name for one in chaincodes(network) if _has_source(one, folder, preset_folder))
     return source.name or next(same, "") or re.sub(r"[^a-z0-9]+", "-", folder.name.lower()).strip("-")
 
 
 def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> Network:
-    """The network with this chaincode. Settings that the request omits stay as they are. Raises BevelError(USAGE)."""
+    """Return a copy of the network with the chaincode added or updated, keeping settings that `source` doesn't specify.
+
+    Raise BevelError(USAGE) if the chaincode cannot be added.
+    """
     name = choose_name(network, source, preset_folder)
     settings = FabricView(network).platform
     entries = {chaincode.name: chaincode for chaincode in settings.chaincodes}
@@ -44,8 +51,8 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
     if name in entries and not source.name and not keeps_source:
         raise BevelError(
             Code.USAGE,
-            f"Network {network.name} has a chaincode {name} already, whose code is not in {printable(str(folder), 300)}.",
-            remedy=f"To add another chaincode, choose its name with --name. To replace the code of {name}, add: --name {name}",
+            f"Network {network.name} already has a chaincode named {name}, and its source is not in {printable(str(folder), 300)}.",
+            remedy=f"To add a new chaincode, pick another name with --name. To replace the code of {name}, add: --name {name}",
         )
     fields = entries[name].model_dump(exclude_defaults=True, exclude=_REPLACED) if name in entries else {"name": name}
     fields |= _read_request(network, source, name)
@@ -60,7 +67,9 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
     read_source(entries[name])
     if entries[name].registry is None and not has_registry:
         remedy = "Add --registry HOST/PATH with a registry that you can push to and that the clusters can pull from."
-        raise BevelError(Code.USAGE, f"The preset names no registry for the image of chaincode {name}.", remedy=remedy)
+        raise BevelError(
+            Code.USAGE, f"The preset does not specify a registry for the image of chaincode {name}.", remedy=remedy
+        )
     return network.model_copy(update={"platform": settings.model_copy(update={"chaincodes": tuple(entries.values())})})
 
 
@@ -69,8 +78,8 @@ def _validate_entry(name: str, fields: Mapping[str, object], preset_folder: Path
         return Chaincode.model_validate(fields, context=preset_folder)
     except ValidationError as error:
         details = tuple(f"{format_path(problem['loc'])}: {problem['msg']}" for problem in error.errors())
-        remedy = "Correct the options. A name has up to 28 lower-case letters, digits and dashes; set it with --name."
-        message = f"A preset cannot have this chaincode {printable(name)}."
+        remedy = "Fix the options. The name (--name) can have up to 28 lowercase letters, digits and dashes."
+        message = f"The settings for chaincode {printable(name)} are not valid."
         raise BevelError(Code.USAGE, message, details=details, remedy=remedy) from None
 
 
@@ -79,21 +88,22 @@ def _has_source(chaincode: Chaincode, folder: Path, preset_folder: Path | None) 
 
 
 def _read_request(network: Network, source: ContractSource, name: str) -> dict[str, object]:
-    """The fields that the request states. A channel is added to those that the chaincode has."""
-    stated = {"registry": source.registry.rstrip("/"), "endorsement": source.policy, "init": source.arguments}
-    fields: dict[str, object] = {key: value for key, value in stated.items() if value}
+    """Return the preset fields that the request sets. A requested channel is added to the chaincode's existing ones."""
+    requested = {"registry": source.registry.rstrip("/"), "endorsement": source.policy, "init": source.arguments}
+    fields: dict[str, object] = {key: value for key, value in requested.items() if value}
     channels = next((chaincode.channels for chaincode in chaincodes(network) if chaincode.name == name), ())
     if source.channel and source.channel not in channels:
-        fields |= (
-            {"channel": None, "channels": (*channels, source.channel)} if channels else {"channel": source.channel}
-        )
+        if channels:
+            fields |= {"channel": None, "channels": (*channels, source.channel)}
+        else:
+            fields["channel"] = source.channel
     if source.collections is not None:
         try:
             fields["collections"] = parse_collections(
                 text_files.decode(text_files.read_bytes(source.collections, 1 << 20)), list_stated_ids(network)
             )
         except (OSError, ValueError, text_files.TooLargeError, text_files.NotTextError) as error:
-            message = f"{source.collections} does not describe private data collections of this network: {error}."
+            message = f"{source.collections} is not a valid collections file for this network: {error}."
             raise BevelError(
                 Code.USAGE, message, remedy="Specify a file in the format of Fabric's collections_config.json."
             ) from None
@@ -103,6 +113,6 @@ def _read_request(network: Network, source: ContractSource, name: str) -> dict[s
 def _make_relative(folder: Path, preset_folder: Path) -> str:
     try:
         path = Path(os.path.relpath(folder, preset_folder)).as_posix()
-    except ValueError:  # another drive of Windows
+    except ValueError:  # the folder is on a different Windows drive
         return str(folder)
     return path if path.startswith(".") else f"./{path}"

@@ -1,1 +1,1 @@
-"""What a chaincode definition consists of: policy, collections, sequence, and the version of a source folder."""
+"""The parts of a chaincode definition: its policy, collections, sequence number, and the version of its source."""

@@ -1,4 +1,7 @@
-"""Private data collections in the JSON format of Fabric's option ``--collections-config``. Pure."""
+"""Read and write private data collections in the JSON format of Fabric's ``--collections-config`` option.
+
+This module does no I/O.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,7 @@ from bevel_tui.platforms.fabric.definitions.policies import parse_policy
 from bevel_tui.platforms.fabric.names import find_msp_id, find_msp_owner
 from bevel_tui.platforms.fabric.settings import Collection
 
-#: Fabric's key -> the preset's field, and the value that Fabric uses without the key
+#: maps each of Fabric's keys to the preset field and to Fabric's default value
 _KEYS: dict[str, tuple[str, object]] = {
     "requiredPeerCount": ("required_peers", 0),
     "maxPeerCount": ("max_peers", 1),
@@ -21,13 +24,13 @@ _KEYS: dict[str, tuple[str, object]] = {
     "memberOnlyRead": ("member_only_read", False),
     "memberOnlyWrite": ("member_only_write", False),
 }
-#: the preset's field -> the key in the file
+#: maps each preset field to its key in the file
 _FILE_KEYS = {field: key for key, (field, _) in _KEYS.items()}
 _POLICY_KEYS = {"organizations": "policy", "endorsement": "endorsementPolicy.signaturePolicy"}
 
 
 def format_collections(collections: Iterable[Collection], stated_ids: Mapping[str, str] | None = None) -> str:
-    """The content of the file, in one line."""
+    """Return the contents of a collections file as a single line of JSON."""
     entries = []
     for collection in collections:
         members = ",".join(f"'{find_msp_id(stated_ids or {}, name)}.member'" for name in collection.organizations)
@@ -40,11 +43,11 @@ def format_collections(collections: Iterable[Collection], stated_ids: Mapping[st
 
 
 def parse_collections(text: str, stated_ids: Mapping[str, str] | None = None) -> list[dict[str, Any]]:
-    """The collections in a file, as data for `Collection`. Raises ValueError with a sentence for users."""
+    """Parse a collections file into keyword arguments for `Collection`. Raise ValueError with a user-facing message."""
     try:
         entries = json.loads(text)
     except (ValueError, RecursionError) as error:
-        raise ValueError(f"it is not JSON: {error}") from None
+        raise ValueError(f"it is not valid JSON: {error}") from None
     if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
         raise ValueError("it is not a list of collections")
     return [_parse_collection(entry, stated_ids or {}) for entry in entries]
@@ -58,11 +61,11 @@ def _parse_collection(entry: dict[str, object], stated_ids: Mapping[str, str]) -
         raise ValueError(f"the policy of collection {name} is not valid: {error}") from None
     organizations = {find_msp_owner(stated_ids, principal.msp).lower(): principal.msp for principal in principals}
     for organization, msp in organizations.items():
-        # chaincodes build such names from the caller's id, and Fabric cannot remove a collection
+        # chaincodes derive such names from the caller's MSP ID, and a misnamed collection could never be removed
         if msp in str(name) and msp != find_msp_id(stated_ids, organization):
             raise ValueError(
-                f"collection {name} is named after {msp}, but no organization has this MSP id; correct the name and "
-                f"the policy, or deploy a network with `fabric.msp_id: {msp}`, such as the preset fabric-test-network"
+                f"collection {name} is named after {msp}, but no organization has this MSP ID; fix the name and "
+                f"the policy, or deploy a network with `fabric.msp_id: {msp}`, such as the fabric-test-network preset"
             )
     collection = {"name": name, "organizations": tuple(organizations)}
     collection |= {field: entry.get(key, default) for key, (field, default) in _KEYS.items()}
@@ -76,7 +79,7 @@ def _parse_collection(entry: dict[str, object], stated_ids: Mapping[str, str]) -
 
 
 def _validate_collection(collection: Mapping[str, object]) -> None:
-    """Raise ValueError for the first invalid value, with the keys that the file has for the preset's fields."""
+    """Raise ValueError for the first invalid value, using the file's key names instead of the preset's field names."""
     try:
         Collection.model_validate(collection)
     except ValidationError as error:

@@ -1,7 +1,8 @@
-"""The definitions of chaincodes that the channels have committed. Pure.
+"""Track which chaincode definitions have been committed on each channel.
 
-Fabric counts definitions on each channel from 1, but a chaincode has one `sequence` in the preset. A channel that gets the chaincode
-later therefore has lower numbers. A channel never forgets a definition, so the record also keeps those that left the preset.
+Fabric numbers the definitions on each channel from 1, whereas a chaincode has a single `sequence` in the preset. A
+channel that gets the chaincode later therefore has lower numbers. Definitions can never be removed from a channel, so
+the record also includes those that are no longer in the preset. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -21,11 +22,14 @@ from bevel_tui.records.network import Network
 
 @dataclass(frozen=True, slots=True)
 class Definition:
-    """A chaincode on one channel. Until it is done, it keeps the definition that it `replaces`.
+    """The definition of a chaincode on one channel. Until it is committed, `replaces` holds the previous definition.
 
-    `sequence` and `first` are the preset's numbers now and at the channel's first definition. `sequence` is 0 with
-    `source`, whose Jobs ask the ledger. `version` is empty if only the numbers are known. `package` says from what the
-    peers installed this version, and `init` is the first call that was made; both are empty if unknown.
+    - `sequence`: the preset's current sequence number, or 0 for a chaincode with `source`, whose Jobs query the ledger
+      for it.
+    - `first`: the preset's sequence number when the chaincode was first defined on this channel.
+    - `version`: empty if only the sequence numbers are known.
+    - `package`: what the peers installed this version from, or empty if unknown.
+    - `init`: the initialization call that was made, or empty if unknown.
     """
 
     sequence: int
@@ -42,28 +46,28 @@ class Definition:
 
     @property
     def content(self) -> tuple[object, ...]:
-        """What the channel stores. Each change needs a new sequence."""
+        """The fields that are stored on the channel. Changing any of them requires a new sequence number."""
         return self.sequence, self.version, (self.endorsement or "").replace(" ", ""), self.collections, self.needs_init
 
     @property
     def committed(self) -> Definition | None:
-        """The last definition that is known to be committed."""
+        """The most recent definition that is known to be committed."""
         return self if self.state == "done" else self.replaces and self.replaces.committed
 
 
-#: by ``chaincode/channel``
+#: keyed by ``chaincode/channel``
 Definitions = Mapping[str, Definition]
 
 
 def list_places(network: Network) -> Iterator[tuple[str, Chaincode]]:
-    """Each chaincode on each of its channels, with its key in `Definitions`."""
+    """Yield each chaincode once per channel, together with its key in `Definitions`."""
     for chaincode in chaincodes(network):
         for on_channel in split_by_channel(network, chaincode):
             yield f"{chaincode.name}/{on_channel.channel}", on_channel
 
 
 def define(chaincode: Chaincode, first: int = 1) -> Definition:
-    """The definition for one of `list_places`."""
+    """Return the definition of a chaincode on a single channel, as yielded by `list_places`."""
     return Definition(
         chaincode.sequence if chaincode.source is None else 0,
         min(first, chaincode.sequence),
@@ -85,7 +89,7 @@ def _describe_package(chaincode: Chaincode) -> str:
 
 
 def plan_definitions(recorded: Definitions, network: Network) -> dict[str, Definition]:
-    """The record for a deployment of `network`."""
+    """Return the definitions to record for a deployment of `network`."""
     counted_names = {place.partition("/")[0] for place, known in recorded.items() if known.sequence}
     definitions = dict(recorded)
     for place, chaincode in list_places(network):
@@ -102,7 +106,7 @@ def plan_definitions(recorded: Definitions, network: Network) -> dict[str, Defin
 
 
 def presume_definitions(numbers: Definitions, applied: Network) -> dict[str, Definition]:
-    """The record of an earlier version, which stored only `numbers` beside the preset that it tried."""
+    """Reconstruct the definitions from an older record, which only has the sequence `numbers` and the applied preset."""
     definitions = dict(numbers)
     for place, chaincode in list_places(applied):
         known = numbers.get(place)
@@ -112,7 +116,7 @@ def presume_definitions(numbers: Definitions, applied: Network) -> dict[str, Def
 
 
 def settle_definition(tried: Definition, commit: Installed, stated_ids: Mapping[str, str]) -> Definition | None:
-    """What the record contains after an incomplete run. `commit` is the release that commits it."""
+    """Return the definition to record after an incomplete run, based on the state of its `commit` release."""
     if commit.progress == "absent":
         return tried if tried.state == "unknown" else tried.replaces
     installed = _read_values(commit.values, tried, stated_ids)
@@ -127,18 +131,18 @@ def settle_definition(tried: Definition, commit: Installed, stated_ids: Mapping[
 
 
 def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mapping[str, str]) -> Definition | None:
-    """The definition in the values of a commit release. None if they cannot be read."""
+    """Return the definition in a commit release's values, or None if the values cannot be parsed."""
     try:
-        stated = values["chaincode"]
-        encoded = stated["pdc"].get("collectionsconfig")
+        chaincode_values = values["chaincode"]
+        encoded = chaincode_values["pdc"].get("collectionsconfig")
         collections = parse_collections(base64.b64decode(encoded).decode(), stated_ids) if encoded else []
         return replace(
             tried,
-            sequence=tried.sequence and int(stated["sequence"]) + tried.first - 1,
-            version=str(stated["version"]),
-            endorsement=stated["endorsementpolicies"].strip('\\"') or None,
+            sequence=tried.sequence and int(chaincode_values["sequence"]) + tried.first - 1,
+            version=str(chaincode_values["version"]),
+            endorsement=chaincode_values["endorsementpolicies"].strip('\\"') or None,
             collections=tuple(Collection(**entry) for entry in collections),
-            needs_init=bool(stated["initrequired"]),
+            needs_init=bool(chaincode_values["initrequired"]),
             package="",
             init=(),
         )
@@ -147,7 +151,10 @@ def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mappi
 
 
 def dump_definition(definition: Definition) -> dict[str, object]:
-    """The definition as data for JSON. It names each field, so that a new one does not change the stored format."""
+    """Serialize a definition to JSON data.
+
+    Fields are listed explicitly, so that adding one doesn't change the format.
+    """
     return {
         "sequence": definition.sequence,
         "first": definition.first,
@@ -164,7 +171,7 @@ def dump_definition(definition: Definition) -> dict[str, object]:
 
 
 def load_definition(data: Mapping[str, Any]) -> Definition:
-    """Read the result of `dump_definition`. Raises ValueError, KeyError or TypeError for invalid data."""
+    """Deserialize the output of `dump_definition`. Raise ValueError, KeyError or TypeError if the data is invalid."""
     collections = (Collection(**{**one, "organizations": tuple(one["organizations"])}) for one in data["collections"])
     nested = {
         "collections": tuple(collections),

@@ -1,6 +1,7 @@
-"""The Dockerfile for a chaincode folder that has none. Pure.
+"""Generate a Dockerfile for a chaincode folder that doesn't have one.
 
-Each image starts the chaincode as a server, as a user other than root. It needs no particular user, and writes only to /tmp.
+The images run the chaincode as a server under a non-root user. They work with any user ID and only write to /tmp. This
+module does no I/O.
 """
 
 from __future__ import annotations
@@ -17,13 +18,13 @@ _NODE = "docker.io/library/node:22-slim"
 _MAVEN = "docker.io/library/maven:3.9-eclipse-temurin-21"
 _JAVA = "docker.io/library/eclipse-temurin:21-jre"
 _WRAPPER = "gradle/wrapper/gradle-wrapper"
-#: the newest Java for each version of Gradle and later ones [Gradle's compatibility matrix]
+#: pairs of a minimum Gradle version and the newest Java it supports [Gradle's compatibility matrix]
 _JAVA_FOR_GRADLE = (((8, 5), 21), ((7, 3), 17), ((5, 0), 11), ((0, 0), 8))
-#: the contract API for Go can run as a server since 1.2.0
+#: Go's contract API can only run as a server from version 1.2.0
 _OLD_CONTRACT_API = re.compile(rb"hyperledger/fabric-contract-api-go v1\.[01]\.\d+\s*$", re.MULTILINE)
-#: Dockerfiles of fabric-samples expose the port from this argument
+#: the Dockerfiles in fabric-samples take the port to expose from this argument
 BUILD_ARGUMENTS = ("CC_SERVER_PORT=9999",)
-#: what a server gets in its pod [fabric-external-chaincode/templates/deployment.yaml]
+#: the environment variables that a server gets in its pod [fabric-external-chaincode/templates/deployment.yaml]
 TRIAL_VARIABLES = (
     "CHAINCODE_ID=trial:0",
     "CORE_CHAINCODE_ID_NAME=trial:0",
@@ -31,14 +32,15 @@ TRIAL_VARIABLES = (
     "CORE_PEER_LOCALMSPID=trialMSP",
     "CHAINCODE_TLS_DISABLED=true",
 )
-#: the files at the top of a folder that tell how to build it
+#: the top-level files that determine how a folder is built
 PROJECT_FILES = ("Dockerfile", "go.mod", "package.json", "pom.xml", "build.gradle", "build.gradle.kts")
 
 
 def make_dockerfile(files: Mapping[str, bytes], main_directory: str, architecture: str, own_architecture: str) -> bytes:
-    """The Dockerfile for these files, by their paths. Compilers run with `own_architecture`, because emulation is slow.
+    """Return the Dockerfile for a chaincode, given the contents of its files by path.
 
-    Raises ValueError with a sentence for users if the files are no chaincode that can run as a server.
+    Compilers run on `own_architecture`, because emulation is slow. Raise ValueError with a user-facing message if the
+    files are not a chaincode that can run as a server.
     """
     compiler = f"FROM --platform=linux/{own_architecture}"
     if "Dockerfile" in files:
@@ -54,12 +56,12 @@ def make_dockerfile(files: Mapping[str, bytes], main_directory: str, architectur
         image, gradle = _choose_gradle(files)
         lines = _build_java(f"{compiler} {image}", f"{gradle} --no-daemon --quiet shadowJar", "build/libs")
     else:
-        raise ValueError(f"it has none of {', '.join(PROJECT_FILES)}")
+        raise ValueError(f"it contains none of these files: {', '.join(PROJECT_FILES)}")
     return "".join(f"{line}\n" for line in lines).encode()
 
 
 def _find_main_package(files: Mapping[str, bytes], main_directory: str) -> str:
-    """The top folder if it has the main package, or else `main_directory`."""
+    """Return the folder that contains the main package: either the top-level folder or `main_directory`."""
     own_code = {
         PurePosixPath(path): content
         for path, content in files.items()
@@ -72,7 +74,7 @@ def _find_main_package(files: Mapping[str, bytes], main_directory: str) -> str:
     for folder in (".", main_directory):
         if PurePosixPath(folder) in main_folders:
             return folder
-    raise ValueError(f"package main is neither at its top nor in {main_directory}; set main_directory")
+    raise ValueError(f"package main was not found at the top level or in {main_directory}; set main_directory")
 
 
 def _refuse_go_without_server(module: bytes, own_code: Collection[bytes]) -> None:
@@ -83,17 +85,19 @@ def _refuse_go_without_server(module: bytes, own_code: Collection[bytes]) -> Non
     if _OLD_CONTRACT_API.search(module) and b"fabric-contract-api-go =>" not in module:
         raise ValueError(
             "its version of the contract API cannot run as a server; "
-            "run `go get github.com/hyperledger/fabric-contract-api-go@v1.2.2 && go mod tidy` there"
+            "run `go get github.com/hyperledger/fabric-contract-api-go@v1.2.2 && go mod tidy` in that folder"
         )
 
 
 def _refuse_outside_modules(files: Mapping[str, bytes]) -> None:
-    """Raises ValueError if go.mod replaces a required module by a folder that the builder does not get."""
+    """Raise ValueError if go.mod replaces a required module with a folder outside the build context."""
     text = re.sub(r"//.*", "", files["go.mod"].decode(errors="replace"))
     for module, folder in re.findall(r"(\S+)(?: v\S+)? +=> +\"?([./][^\s\"]*)", text):
         is_required = re.search(rf"{re.escape(module)} v\S+\s*$", text, re.MULTILINE) is not None
         if is_required and _is_outside(folder) and "vendor/modules.txt" not in files:
-            raise ValueError(f"go.mod takes {module} from {folder}, outside the folder; run `go mod vendor` there")
+            raise ValueError(
+                f"go.mod replaces {module} with {folder}, which is outside the chaincode folder; run `go mod vendor`"
+            )
 
 
 def _is_outside(path: str) -> bool:
@@ -101,14 +105,17 @@ def _is_outside(path: str) -> bool:
 
 
 def _choose_gradle(files: Mapping[str, bytes]) -> tuple[str, str]:
-    """The image and the command. Build files and plugins work only with some versions, so the wrapper decides."""
+    """Return the image and the command for a Gradle build.
+
+    The version is taken from the Gradle wrapper, because build files and plugins only work with certain versions.
+    """
     properties = files.get(f"{_WRAPPER}.properties", b"").decode(errors="replace")
     match = re.search(r"^distributionUrl.*/gradle-((\d+)\.(\d+)(?:\.\d+)?)-", properties, re.MULTILINE)
     if match is None:
         return "docker.io/library/gradle:8-jdk21", "gradle"
     java = next(java for oldest, java in _JAVA_FOR_GRADLE if (int(match[2]), int(match[3])) >= oldest)
     if "gradlew" in files and f"{_WRAPPER}.jar" in files:
-        # a checkout on Windows has other line ends
+        # a Windows checkout has CRLF line endings
         return f"docker.io/library/eclipse-temurin:{java}-jdk", r"sed -i 's/\r$//' gradlew && sh gradlew"
     return f"docker.io/library/gradle:{match[1]}-jdk{java}", "gradle"
 
@@ -130,12 +137,13 @@ def _build_go(compiler: str, main_package: str, architecture: str) -> list[str]:
 def _build_node(files: Mapping[str, bytes]) -> list[str]:
     if b"fabric-shim" not in files["package.json"]:
         raise ValueError("package.json does not depend on fabric-shim")
-    needed = re.search(rb'"dependencies"\s*:\s*\{([^}]*)', files["package.json"])
-    for folder in re.findall(
-        r'"(?:file:|link:|(?=\.\./))([^"]+)"', needed[1].decode(errors="replace") if needed else ""
-    ):
+    match = re.search(rb'"dependencies"\s*:\s*\{([^}]*)', files["package.json"])
+    dependencies = match[1].decode(errors="replace") if match else ""
+    for folder in re.findall(r'"(?:file:|link:|(?=\.\./))([^"]+)"', dependencies):
         if _is_outside(folder):
-            raise ValueError(f"package.json depends on {folder}, outside the folder; add it with `npm pack`")
+            raise ValueError(
+                f"package.json depends on {folder}, which is outside the chaincode folder; add it with `npm pack`"
+            )
     _refuse_code_without_contracts(files)
     is_locked = "package-lock.json" in files or "npm-shrinkwrap.json" in files
     server = 'exec node_modules/.bin/fabric-chaincode-node server --chaincode-address="$CHAINCODE_SERVER_ADDRESS" --chaincode-id="$CHAINCODE_ID"'
@@ -150,16 +158,18 @@ def _build_node(files: Mapping[str, bytes]) -> list[str]:
 
 
 def _refuse_code_without_contracts(files: Mapping[str, bytes]) -> None:
-    """Raises ValueError unless `fabric-chaincode-node server` finds contracts. It loads them from the entry `main`."""
+    """Raise ValueError if `fabric-chaincode-node server` would find no contracts via `main` in package.json."""
     own_code = [
         content
         for path, content in files.items()
         if path.endswith((".js", ".cjs", ".mjs", ".ts")) and not path.startswith("node_modules/")
     ]
     if not any(b"fabric-contract-api" in content for content in (files["package.json"], *own_code)):
-        raise ValueError("it does not use fabric-contract-api; use that, or add a Dockerfile that starts shim.server")
+        raise ValueError(
+            "it does not use fabric-contract-api; switch to that API, or add a Dockerfile that starts shim.server"
+        )
     if not re.search(rb'"main"\s*:', files["package.json"]):
-        raise ValueError("package.json has no entry `main`; set it to the file that exports the contracts")
+        raise ValueError("package.json has no `main` field; set it to the file that exports the contracts")
 
 
 def _build_java(compiler: str, command: str, output: str) -> list[str]:
@@ -167,7 +177,7 @@ def _build_java(compiler: str, command: str, output: str) -> list[str]:
         f"{compiler} AS build",
         "WORKDIR /source",
         "COPY . .",
-        # the archive with the dependencies is the largest one
+        # the largest JAR is the one that includes the dependencies
         f'RUN {command} && cp "$(ls -S {output}/*.jar | head -n 1)" /chaincode.jar',
         f"FROM {_JAVA}",
         "COPY --from=build /chaincode.jar /chaincode.jar",

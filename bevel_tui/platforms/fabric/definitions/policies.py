@@ -1,6 +1,7 @@
-"""Signature policies in the notation of Fabric's commands [hyperledger/fabric: common/policydsl/policyparser.go]. Pure.
+"""Parse signature policies in the syntax of Fabric's CLI [hyperledger/fabric: common/policydsl/policyparser.go].
 
-Fabric accepts any name in a policy. A misspelt one shows only when the first transaction is refused, so the rules check it before.
+Fabric accepts any name in a policy, so a typo goes unnoticed until the first transaction is rejected. The preset rules
+therefore check policies in advance. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 ROLES = ("member", "peer", "admin", "client", "orderer")
-#: the roles that the certificate of an endorsing peer has
+#: the roles that an endorsing peer's certificate satisfies
 _PEER_ROLES = ("member", "peer")
 _OPERATORS = ("AND", "And", "and", "OR", "Or", "or", "OutOf", "OUTOF", "outof")
 _TOKEN = re.compile(r"'[^']*'|[A-Za-z0-9]+|\S")
@@ -19,25 +20,25 @@ _END = "the end"
 
 
 class Principal(NamedTuple):
-    """An identity of an organization, such as ``carrierMSP.peer``."""
+    """A role in an organization, such as ``carrierMSP.peer``."""
 
     msp: str
     role: str
 
     def is_satisfied_by(self, msps: Container[str]) -> bool:
-        """Whether a peer of one of these organizations has this identity."""
+        """Return whether a peer of one of the given organizations matches this principal."""
         return self.msp in msps and can_endorse(self)
 
 
 @dataclass(frozen=True, slots=True)
 class Policy:
-    """Satisfied if `needed` of its `parts` are."""
+    """A policy that is satisfied when at least `needed` of its `parts` are."""
 
     needed: int
     parts: tuple[Policy | Principal, ...]
 
     def list_principals(self) -> Iterator[Principal]:
-        """All principals, in the order of the text."""
+        """Yield all principals in the order in which they appear in the policy."""
         for part in self.parts:
             if isinstance(part, Principal):
                 yield part
@@ -45,17 +46,20 @@ class Policy:
                 yield from part.list_principals()
 
     def is_satisfied_by(self, msps: Container[str]) -> bool:
-        """Whether peers of these organizations can satisfy the policy, if each has enough of them."""
+        """Return whether the given organizations can satisfy the policy, assuming that each has enough peers."""
         return len([part for part in self.parts if part.is_satisfied_by(msps)]) >= self.needed
 
 
 def can_endorse(principal: Principal) -> bool:
-    """Whether a peer can have the principal's role."""
+    """Return whether a peer can have the principal's role."""
     return principal.role in _PEER_ROLES
 
 
 def parse_policy(text: str) -> Policy:
-    """Read a policy such as ``OR('aMSP.peer', AND('bMSP.peer', 'cMSP.peer'))``. Raises ValueError with a sentence for users."""
+    """Parse a policy such as ``OR('aMSP.peer', AND('bMSP.peer', 'cMSP.peer'))``.
+
+    Raise ValueError with a user-facing message if the syntax is invalid.
+    """
     tokens = [_END, *reversed(_TOKEN.findall(text))]
     policy = _read_policy(tokens)
     _expect(tokens, _END)
@@ -63,7 +67,7 @@ def parse_policy(text: str) -> Policy:
 
 
 def _read_policy(tokens: list[str]) -> Policy:
-    """Take a policy from the end of `tokens`."""
+    """Parse one policy, popping its tokens off the reversed list `tokens`."""
     operator = tokens.pop()
     if operator not in _OPERATORS:
         raise ValueError(f"expected AND, OR, OutOf or a quoted name such as 'carrierMSP.peer', but found {operator}")
@@ -72,7 +76,7 @@ def _read_policy(tokens: list[str]) -> Policy:
     if operator.lower() == "outof":
         number = tokens.pop()
         if not number.isdecimal():
-            raise ValueError(f"{operator} begins with a number, but found {number}")
+            raise ValueError(f"expected a number as the first argument of {operator}, but found {number}")
         needed = int(number)
         _expect(tokens, ",")
     parts = [_read_part(tokens)]
@@ -89,7 +93,7 @@ def _read_part(tokens: list[str]) -> Policy | Principal:
     quoted_name = tokens.pop()
     msp, _, role = quoted_name.strip("'").rpartition(".")
     if not re.fullmatch(r"[A-Za-z0-9.-]+", msp) or role not in ROLES:
-        raise ValueError(f"{quoted_name} must be an MSP id, a dot, and one of {', '.join(ROLES)}")
+        raise ValueError(f"{quoted_name} must be an MSP ID followed by a dot and one of {', '.join(ROLES)}")
     return Principal(msp, role)
 
 

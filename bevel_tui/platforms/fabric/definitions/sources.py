@@ -1,7 +1,8 @@
-"""Chaincodes in folders on this machine: their versions, and the files from which their images are built.
+"""Read chaincodes from local folders, compute their versions, and prepare the build context for their images.
 
-The version is a hash of the files and of the definition. Operators with equal files therefore approve the same version without
-asking each other, and no counter can get lost. The builder gets a copy of exactly the hashed files.
+The version is a hash of the files and the definition. Operators with identical files therefore approve the same version
+without having to coordinate, and there is no counter to lose. The image is built from a copy of exactly the files that
+were hashed.
 """
 
 from __future__ import annotations
@@ -25,18 +26,22 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ObjectRef
 
-#: hidden files can hold passwords, and differ between machines. A build needs only these
+#: the only hidden files that a build needs. Others are skipped, because they may contain passwords and differ between
+#: machines
 _NEEDED_HIDDEN = frozenset({".dockerignore", ".mvn"})
-#: the results of a local build, by the file that marks such a project
+#: the folder with local build output, keyed by the file that identifies the type of project
 _BUILD_RESULTS = {"pom.xml": "target", "build.gradle": "build", "build.gradle.kts": "build", "tsconfig.json": "dist"}
 _MAX_BYTES = 256 << 20
-#: the package and the network's record are stored in ConfigMaps
+#: indexes are limited because the package and the network's record are stored in ConfigMaps
 _MAX_INDEXES = 200
 _MAX_INDEX_BYTES = 64 << 10
 
 
 def read_versions(network: Network) -> Network:
-    """The network in which each chaincode with `source` has the version of its folder. Raises BevelError."""
+    """Return a copy of the network in which each chaincode with `source` has the version computed from its folder.
+
+    Raise BevelError if a folder cannot be read or built.
+    """
     if not isinstance(network.platform, Fabric) or not any(map(_has_folder, network.platform.chaincodes)):
         return network
     versioned = tuple(_read_version(one) if _has_folder(one) else one for one in network.platform.chaincodes)
@@ -44,7 +49,7 @@ def read_versions(network: Network) -> Network:
 
 
 def forget_versions(network: Network) -> Network:
-    """The network without what `read_versions` adds."""
+    """Return a copy of the network without the versions and indexes that `read_versions` adds."""
     if not isinstance(network.platform, Fabric):
         return network
     plain = tuple(one.with_source_version("1", {}) if one.source else one for one in network.platform.chaincodes)
@@ -52,34 +57,42 @@ def forget_versions(network: Network) -> Network:
 
 
 def _read_version(chaincode: Chaincode) -> Chaincode:
-    """The indexes are part of the package's id, so the record needs them for plans on machines without the folder."""
+    """Return the chaincode with the version and the indexes from its folder.
+
+    The indexes affect the package ID, so they are recorded for planning on machines that don't have the folder.
+    """
     files = read_source(chaincode)
     return chaincode.with_source_version(_compute_version(chaincode, files), _select_indexes(files))
 
 
 def _select_indexes(files: Mapping[str, bytes]) -> dict[str, str]:
-    """The CouchDB indexes as compact JSON, by their paths below `INDEX_FOLDER`. Raises ValueError for what peers would ignore."""
+    """Return the CouchDB indexes as compact JSON, keyed by their path under `INDEX_FOLDER`.
+
+    Raise ValueError for files that peers would ignore.
+    """
     indexes = {}
     for path, content in files.items():
         if not (path.startswith(INDEX_FOLDER) and path.endswith(".json")):
             continue
         name = path.removeprefix(INDEX_FOLDER)
         if not re.fullmatch(INDEX_PATH, name):
-            raise ValueError(f"{path} is neither indexes/NAME.json nor collections/COLLECTION/indexes/NAME.json")
+            raise ValueError(f"{path} does not match indexes/NAME.json or collections/COLLECTION/indexes/NAME.json")
         try:
             index = json.loads(content)
         except (ValueError, RecursionError):
             index = None
         if not (isinstance(index, dict) and "index" in index):
-            raise ValueError(f'{path} is no JSON object with the key "index"')
+            raise ValueError(f'{path} is not a JSON object with an "index" key')
         indexes[name] = json.dumps(index, separators=(",", ":"))
     if len(indexes) > _MAX_INDEXES or sum(map(len, indexes.values())) > _MAX_INDEX_BYTES:
-        raise ValueError(f"it has more than {_MAX_INDEXES} indexes, or more than {_MAX_INDEX_BYTES >> 10} KiB of them")
+        raise ValueError(
+            f"it has more than {_MAX_INDEXES} indexes, or they exceed {_MAX_INDEX_BYTES >> 10} KiB in total"
+        )
     return indexes
 
 
 def list_builds(network: Network) -> list[ImageBuild]:
-    """The image of each chaincode with a folder that an organization of this operator runs."""
+    """Return an image build for each chaincode that has a source folder and is run by a managed organization."""
     builds = []
     for chaincode in filter(_has_folder, chaincodes(network)):
         deployments = tuple(
@@ -102,29 +115,36 @@ def list_builds(network: Network) -> list[ImageBuild]:
 
 
 def _has_folder(chaincode: Chaincode) -> bool:
-    """A record names the folder of another machine or another day, so its version stays."""
+    """Return whether the chaincode's version should be read from a local folder.
+
+    A chaincode loaded from a record keeps its version, because its folder may be on another machine or may have changed
+    since.
+    """
     return chaincode.source is not None and (chaincode.preset_folder is not None or not chaincode.has_source_version)
 
 
 def locate_source(chaincode: Chaincode, preset_folder: Path | None = None) -> Path:
-    """The absolute path of a chaincode's folder. Without a preset's folder, `source` is relative to the working directory."""
+    """Return the absolute path of a chaincode's folder.
+
+    `source` is relative to the preset's folder if there is one, and to the working directory otherwise.
+    """
     base = preset_folder or chaincode.preset_folder or Path()
     return Path(os.path.normpath(base.absolute() / os.path.expanduser(chaincode.source or "")))  # noqa: PTH111 - it never raises
 
 
 def read_source(chaincode: Chaincode) -> dict[str, bytes]:
-    """The files of a chaincode's folder, by their paths. Raises BevelError(USAGE) if no image can be built from them."""
+    """Return the files in a chaincode's folder by path. Raise BevelError(USAGE) if no image can be built from them."""
     folder = locate_source(chaincode)
     files: dict[str, bytes] = {}
     size = 0
     try:
         if not folder.is_dir():
-            raise ValueError("there is no such folder")
+            raise ValueError("the folder does not exist")
         build_results = {folder / name for mark, name in _BUILD_RESULTS.items() if (folder / mark).exists()}
         for path in _list_files(folder, folder, build_results):
             size += path.stat().st_size
             if size > _MAX_BYTES:
-                raise ValueError(f"it contains more than {_MAX_BYTES >> 20} MiB")
+                raise ValueError(f"it is larger than {_MAX_BYTES >> 20} MiB")
             files[path.relative_to(folder).as_posix()] = path.read_bytes()
         make_dockerfile(files, chaincode.main_directory, "amd64", "amd64")
         _select_indexes(files)
@@ -132,7 +152,7 @@ def read_source(chaincode: Chaincode) -> dict[str, bytes]:
         raise BevelError(
             Code.USAGE,
             f"Chaincode {chaincode.name} cannot be built from {folder}: {error}.",
-            remedy="Specify the folder of a Go, Node.js or Java chaincode. In a preset, `source` is relative to the preset's file.",
+            remedy="Specify the folder of a Go, Node.js or Java chaincode. In a preset, `source` is relative to the preset file.",
         ) from None
     return files
 
@@ -142,7 +162,7 @@ def _list_files(top: Path, folder: Path, build_results: set[Path]) -> Iterator[P
         if path in build_results or _is_unneeded(path.name):
             continue
         if path.is_symlink() and not (path.is_file() and path.resolve().is_relative_to(top.resolve())):
-            raise ValueError(f"{path.relative_to(top)} is a link, but not to a file in that folder")
+            raise ValueError(f"{path.relative_to(top)} is a symlink that does not point to a file inside the folder")
         if path.is_dir():
             yield from _list_files(top, path, build_results)
         elif path.is_file():
@@ -154,7 +174,10 @@ def _is_unneeded(name: str) -> bool:
 
 
 def _compute_version(chaincode: Chaincode, files: Mapping[str, bytes]) -> str:
-    """The hash omits the generated Dockerfile, so that a new version of bevel-tui restarts no chaincode."""
+    """Hash the chaincode's files and definition into a version.
+
+    The generated Dockerfile is left out, so that upgrading bevel-tui doesn't restart any chaincode.
+    """
     definition = [
         chaincode.endorsement,
         format_collections(chaincode.collections),
@@ -170,14 +193,14 @@ def _write_context(chaincode: Chaincode, target: Path, architecture: str) -> Non
     folder = locate_source(chaincode)
     if _compute_version(chaincode, files) != chaincode.version:
         raise BevelError(
-            Code.BUILD_FAILED, f"{folder} has changed since this run began.", remedy="Run the same command again."
+            Code.BUILD_FAILED, f"{folder} has changed since this run started.", remedy="Run the same command again."
         )
     for name, content in files.items():
         path = target / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)
         path.chmod(0o755 if os.access(folder / name, os.X_OK) else 0o644)
-    # the image keeps these modes, and its user does not own the files
+    # the image preserves these modes, and its user does not own the files
     for path in target.rglob("*"):
         if path.is_dir():
             path.chmod(0o755)

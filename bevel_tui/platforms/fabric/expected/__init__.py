@@ -1,6 +1,6 @@
-"""Reduced manifests of the Fabric charts, for `expects`, placeholder charts and the sandbox.
+"""Simplified manifests of the Fabric charts, used for `expects`, placeholder charts and the sandbox.
 
-Names, hooks and inputs are those of hyperledger-fabric/charts in Bevel v1.3.0, for Fabric 2.2 and 2.5.
+Names, hooks and inputs match hyperledger-fabric/charts in Bevel v1.3.0, for Fabric 2.2 and 2.5.
 """
 
 from __future__ import annotations
@@ -35,6 +35,6 @@ BUILDERS: dict[str, Callable[[FabricChart], list[MutableObject]]] = {
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The objects of a Fabric release. Raises KeyError for a chart of another platform."""
+    """Return the Kubernetes objects of a Fabric release. Raise KeyError if the chart belongs to another platform."""
     chart = FabricChart(step)
     return with_placement(BUILDERS[step.chart](chart), chart)

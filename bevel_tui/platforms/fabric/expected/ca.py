@@ -1,5 +1,4 @@
-"""Reduced manifests of fabric-ca-server, and of fabric-catools (alias certs), the enrolment Job of an orderer or
-peer."""
+"""Simplified manifests of fabric-ca-server and of fabric-catools (alias certs), which enrols orderers and peers."""
 
 from __future__ import annotations
 
@@ -59,7 +58,7 @@ def _build_ca_pod(chart: FabricChart, name: str) -> MutableObject:
     volumes = []
     if CA_PASSWORDS in chart.patches:
         start = f'FABRIC_CA_SERVER_BOOT="{login}" fabric-ca-server init; fabric-ca-server start'
-        init.append(_set_passwords(chart))
+        init.append(_build_password_container(chart))
         mounts["ca-scripts"] = password_names.CA_SCRIPTS_PATH
         volumes.append(manifest_builders.from_secret("passwords", password_names.GENERATED))
         volumes.append(manifest_builders.from_config_map("ca-scripts", password_names.CA_SCRIPTS))
@@ -84,7 +83,9 @@ def _build_ca_pod(chart: FabricChart, name: str) -> MutableObject:
 
 def _build_key_container(chart: FabricChart) -> MutableObject:
     host = ca_host(chart)
-    subject = re.sub(r'\\(["\\])', r"\1", chart.text("server.subject", "/C=GB/ST=London/L=London/O=Orderer"))  # YAML
+    subject = re.sub(
+        r'\\(["\\])', r"\1", chart.text("server.subject", "/C=GB/ST=London/L=London/O=Orderer")
+    )  # undo YAML escapes
     variables = {"CA_URL": host, "CA_SUBJECT": f"{subject}/CN={host}", "COMPONENT_NAME": chart.namespace}
     mounts = {"certificates": "/secret", "package-manager": "/scripts", "openssl-config": "/openssl"}
     if chart.hashicorp:
@@ -96,7 +97,7 @@ def _build_key_container(chart: FabricChart) -> MutableObject:
     )
 
 
-def _set_passwords(chart: FabricChart) -> MutableObject:
+def _build_password_container(chart: FabricChart) -> MutableObject:
     return manifest_builders.container(
         password_names.SETTING_CONTAINER,
         CA_IMAGE,
@@ -111,7 +112,7 @@ def _set_passwords(chart: FabricChart) -> MutableObject:
     )
 
 
-#: the volumes with the enrolment's scripts: the ConfigMap and the key of each
+#: maps each volume with an enrolment script to its ConfigMap and key
 _SCRIPT_VOLUMES = {
     "generate-crypto": ("crypto-scripts-cm", "generate-crypto-orderer.sh"),
     "generate-orderer-crypto": ("crypto-scripts-cm", "orderer-script.sh"),
@@ -125,8 +126,10 @@ _SCRIPT_VOLUMES = {
 
 
 def certs(chart: FabricChart) -> list[MutableObject]:
-    """The enrolment Job, its clean-up, and the scripts of all such Jobs, which the first release of a namespace
-    creates."""
+    """Return a node's enrolment Job and its cleanup hook.
+
+    The first release in a namespace also creates the scripts that all enrolment Jobs share.
+    """
     release = chart.release
     namespace = chart.namespace
     kind = chart.text("certs.orgData.type", "orderer")
@@ -144,7 +147,7 @@ def certs(chart: FabricChart) -> list[MutableObject]:
     pull_secret = chart.value("certs.image.pullSecret")
     template = manifest_builders.pod(labels, chart.account, [enrolment], volumes=volumes, pull_secret=pull_secret)
     return [
-        *(_crypto_scripts(chart) if chart.on("certs.settings.createConfigMaps", kind == "orderer") else []),
+        *(_build_crypto_scripts(chart) if chart.on("certs.settings.createConfigMaps", kind == "orderer") else []),
         chart.build_job(f"{release}-certs-job", template),
         chart.build_cleanup(f"{release}-certs-cleanup", labels, _list_removals(chart)),
     ]
@@ -182,7 +185,7 @@ def _list_removals(chart: FabricChart) -> list[str]:
     return script
 
 
-def _crypto_scripts(chart: FabricChart) -> list[MutableObject]:
+def _build_crypto_scripts(chart: FabricChart) -> list[MutableObject]:
     data = "certs.orgData"
     names = [
         f"{chart.namespace}.svc.cluster.local",

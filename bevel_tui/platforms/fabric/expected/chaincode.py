@@ -1,6 +1,6 @@
-"""Reduced manifests of the charts with version 1.0.0: chaincode Jobs and servers, and the operations console.
+"""Simplified manifests of the charts at version 1.0.0: chaincode Jobs, chaincode servers and the operations console.
 
-The Jobs are those of the patched charts, with volumes of Secrets instead of init containers.
+The Jobs match the patched charts, which mount Secrets as volumes instead of using init containers.
 """
 
 from __future__ import annotations
@@ -117,7 +117,7 @@ def _definition_env(chart: FabricChart) -> dict[str, str]:
         "CHAINCODE_SEQUENCE": chart.text("chaincode.sequence", "1"),
         "CHANNEL_NAME": chart.text("channel.name", "mychannel"),
         "ORDERER_URL": chart.text("orderer.address"),
-        # as in the chart's template, in double quotes
+        # the chart's template puts this value in double quotes, which unescapes it
         "ENDORSEMENT_POLICIES": chart.text("chaincode.endorsementpolicies").replace('\\"', '"'),
         "INIT_REQUIRED": chart.text("chaincode.initrequired", "false"),
     }
@@ -138,7 +138,7 @@ def _make_definition_objects(
     env: Mapping[str, str],
     *volumes: MutableObject,
 ) -> list[MutableObject]:
-    """The Job that approves or commits a definition, and the ConfigMap with its collections."""
+    """Return the Job that approves or commits a definition, and the ConfigMap with its collections if it has any."""
     if patch_names.LEDGER_SEQUENCE in chart.patches:
         script = [*script[:-1], *read_sequence_lines(), script[-1]]
     if not chart.on("chaincode.pdc.enabled"):
@@ -179,7 +179,7 @@ def invoke(chart: FabricChart) -> list[MutableObject]:
 
 
 def server(chart: FabricChart) -> list[MutableObject]:
-    """fabric-external-chaincode: a chaincode server for the peers."""
+    """Return the objects of fabric-external-chaincode, the chaincode server that the peers connect to."""
     name = f"cc-{chart.text('chaincode.name', 'example')}"
     variables = {"CHAINCODE_ID": chart.text("chaincode.ccid")}
     if patch_names.SERVER_ID in chart.patches:
@@ -201,7 +201,7 @@ def server(chart: FabricChart) -> list[MutableObject]:
 
 
 def console(chart: FabricChart) -> list[MutableObject]:
-    """fabric-operations-console, with the database of its users."""
+    """Return the objects of fabric-operations-console, including its user database."""
     name = chart.text("service.name", "fabconsole")
     namespace = chart.namespace
     host = f"{name}.{namespace}.{chart.text('proxy.external_url_suffix')}"

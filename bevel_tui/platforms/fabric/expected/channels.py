@@ -1,4 +1,4 @@
-"""Reduced manifests of the channel charts: the first blocks, creating channels, and joining orderers and peers."""
+"""Simplified manifests of the charts that generate genesis blocks, create channels, and join nodes to them."""
 
 from __future__ import annotations
 
@@ -70,9 +70,9 @@ def join(chart: FabricChart) -> list[MutableObject]:
     if chart.text("peer.type", "anchor") == "anchor" and not grows:
         scripts["anchorpeer"] = ["peer channel fetch config", "peer channel update"]
     if ONE_JOIN_JOB in chart.patches:
-        jobs = [_join_job(chart, scripts)]
+        jobs = [_build_join_job(chart, scripts)]
     else:
-        jobs = [_join_job(chart, {name: script}) for name, script in scripts.items()]
+        jobs = [_build_join_job(chart, {name: script}) for name, script in scripts.items()]
     objects = [_build_client_settings(chart, channel, "supplychainMSP"), *jobs]
     if chart.has_system_channel:
         anchor = ChartFile("files/anchortx.json") if "files/anchortx.json" in chart.step.files else ""
@@ -80,8 +80,8 @@ def join(chart: FabricChart) -> list[MutableObject]:
     return objects
 
 
-def _join_job(chart: FabricChart, scripts: dict[str, list[str]]) -> MutableObject:
-    """A hook with a container for each script. It has the name of the first one."""
+def _build_join_job(chart: FabricChart, scripts: dict[str, list[str]]) -> MutableObject:
+    """Return a hook Job that has one container per script and is named after the first script."""
     release = chart.release
     first_name = next(iter(scripts))
     mounts = {"certificates": CRYPTO, "orderer-tls-cacert": ORDERER_TLS_FOLDER}
@@ -108,7 +108,7 @@ def _join_job(chart: FabricChart, scripts: dict[str, list[str]]) -> MutableObjec
 
 
 def _build_client_settings(chart: FabricChart, channel: str, default_msp: str) -> MutableObject:
-    """The ConfigMap with the environment of a Job that connects to peers and orderers."""
+    """Return the ConfigMap with the environment variables for a Job that connects to peers and orderers."""
     settings = {
         "CHANNEL_NAME": channel,
         "CORE_PEER_ID": f"{chart.text('peer.name', 'peer0')}.{chart.namespace}",
@@ -128,7 +128,7 @@ def _client_volumes(chart: FabricChart) -> list[MutableObject]:
 
 
 def create(chart: FabricChart) -> list[MutableObject]:
-    """fabric-channel-create (2.2): a peer's administrator sends the transaction that creates a channel."""
+    """Return the objects of fabric-channel-create, in which a peer's administrator creates a Fabric 2.2 channel."""
     release = chart.release
     artifacts = f"{release}-channel-artifacts"
     transaction = ChartFile("files/channeltx.json") if "files/channeltx.json" in chart.step.files else ""
@@ -209,7 +209,7 @@ def _genesis_script(chart: FabricChart) -> list[str]:
 
 
 def _certificates_script(chart: FabricChart, organization: JsonView) -> Iterator[str]:
-    """Take an organization's certificates from the files that were handed over, or else from the namespace."""
+    """Yield script lines that get an organization's certificates from handoff files, falling back to the namespace."""
     name = organization["name"]
     folder = f"${{OUTPUT_PATH_PEER}}/{name}"
     yield f"[ -e /templates/{name}.json ] || getMSPCerts admin-msp {folder}"
@@ -238,7 +238,11 @@ def _block_script(chart: FabricChart) -> Iterator[str]:
 
 
 def _transaction_script(chart: FabricChart) -> Iterator[str]:
-    """2.2: the system channel's block, and for each channel the transactions that create it and set its anchors."""
+    """Yield the script lines that generate the artifacts for Fabric 2.2.
+
+    These are the system channel's genesis block and, for each channel, the transactions that create it and set its
+    anchor peers.
+    """
     if chart.on("settings.generateGenesis", True):
         yield "configtxgen -profile OrdererGenesis -channelID syschannel -outputBlock genesis.block"
         yield "writeSafeSecret syschannel-genesis genesis.block"
@@ -254,7 +258,7 @@ def _transaction_script(chart: FabricChart) -> Iterator[str]:
 
 
 def _make_configtx(chart: FabricChart) -> str:
-    """The parts of configtxgen's input that differ between networks, in JSON (which is YAML)."""
+    """Return the network-specific parts of configtx.yaml, formatted as JSON (which is valid YAML)."""
     organizations = {}
     consenters: list[dict[str, object]] = []
     for organization in map(JsonView, chart.value("organizations", ())):

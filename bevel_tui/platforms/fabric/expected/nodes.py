@@ -1,4 +1,4 @@
-"""Reduced manifests of the node charts: orderers and peers with their enrolment, and the CLI."""
+"""Simplified manifests of the node charts: orderers and peers with their enrolment Jobs, and the CLI."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def _list_grpc_web_ports(chart: FabricChart) -> list[tuple[str, int]]:
     return [] if patch_names.NO_GRPC_WEB in chart.patches else [("grpc-web", 7443)]
 
 
-def _grpc_web(chart: FabricChart, grpc: int) -> MutableObject:
+def _build_grpc_web(chart: FabricChart, grpc: int) -> MutableObject:
     variables = {
         "BACKEND_ADDRESS": f"{chart.release}.{chart.namespace}:{grpc}",
         "SERVER_TLS_CERT_FILE": "/certs/tls/server.crt",
@@ -102,7 +102,7 @@ def _build_orderer_set(chart: FabricChart) -> MutableObject:
     ]
     name = whole_name("fabric-orderernode", release)
     labels = chart.build_labels(release, "fabric", name)
-    template = chart.build_pod(labels, server, _grpc_web(chart, 7050), init=init, volumes=volumes)
+    template = chart.build_pod(labels, server, _build_grpc_web(chart, 7050), init=init, volumes=volumes)
     claims = [chart.build_claim("datadir")]
     return manifest_builders.stateful_set(name, chart.namespace, template, service=release, claims=claims)
 
@@ -111,7 +111,7 @@ def _build_orderer_set(chart: FabricChart) -> MutableObject:
 
 
 def _core_settings(chart: FabricChart) -> str:
-    """The part of the peer's core.yaml that defines which chaincodes it can build."""
+    """Return the section of the peer's core.yaml that lists its external chaincode builders."""
     builders = ["sampleBuilder", *(["ccaas_builder"] if patch_names.CCAAS_BUILDER in chart.patches else [])]
     return "chaincode:\n  externalBuilders:\n" + "".join(f"  - name: {name}\n" for name in builders)
 
@@ -134,7 +134,7 @@ def peer(chart: FabricChart) -> list[MutableObject]:
         _build_service(chart, ports),
         _build_peer_set(chart),
         *ingresses(chart, 7051),
-        *(_cli_objects(chart) if chart.on("peer.cliEnabled") else []),
+        *(_build_cli(chart) if chart.on("peer.cliEnabled") else []),
     ]
 
 
@@ -152,7 +152,8 @@ def _list_peer_settings(chart: FabricChart) -> dict[str, str]:
     }
     if patch_names.METRICS in chart.patches:
         settings["CORE_METRICS_PROVIDER"] = "prometheus"
-    # A placeholder chart's digest covers its objects, so an open peer stays as earlier versions installed it.
+    # Only set with the patch: a placeholder chart's digest covers its objects, and must not change for existing open
+    # peers.
     if patch_names.PEER_PORTS in chart.patches:
         settings["CORE_PEER_GOSSIP_ENDPOINT"] = address
     return settings
@@ -192,13 +193,16 @@ def _build_peer_set(chart: FabricChart) -> MutableObject:
     name = whole_name("fabric-peernode", release)
     labels = chart.build_labels(release, "fabric", name)
     init = [chart.build_certificates_init(_WAIT, PEER_NAME=release)]
-    template = chart.build_pod(labels, couchdb, server, _grpc_web(chart, 7051), init=init, volumes=volumes)
+    template = chart.build_pod(labels, couchdb, server, _build_grpc_web(chart, 7051), init=init, volumes=volumes)
     claims = [chart.build_claim("datadir", "storage.peer"), chart.build_claim("datadir-couchdb", "storage.couchdb")]
     return manifest_builders.stateful_set(name, chart.namespace, template, service=release, claims=claims)
 
 
-def _cli_objects(chart: FabricChart) -> list[MutableObject]:
-    """fabric-cli, alias peer. It is named after the peer if that name contains "peer"."""
+def _build_cli(chart: FabricChart) -> list[MutableObject]:
+    """Return the objects of fabric-cli (alias peer).
+
+    The Deployment's name depends on whether the release name contains "peer".
+    """
     release = chart.release
     namespace = chart.namespace
     address = chart.text("peer.ordererAddress")

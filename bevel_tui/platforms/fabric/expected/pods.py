@@ -1,6 +1,6 @@
-"""The behaviour of the pods in Bevel's Fabric charts (v1.3.0).
+"""Describe how the pods in Bevel's Fabric charts (v1.3.0) behave.
 
-`seconds` are nominal: long enough to show the order of events, short enough for a rehearsal.
+The durations are nominal: long enough to show the order of events, but short enough for a rehearsal.
 """
 
 from __future__ import annotations
@@ -22,16 +22,17 @@ from bevel_tui.records.pod_behaviour import (
 )
 
 VERSION = "1.1.0"
-#: of the charts for chaincodes and the console
+#: the version of the chaincode and console charts
 CHAINCODE_VERSION = "1.0.0"
 
-#: the error of an orderer whose blocks the Raft leader remembers (go.etcd.io/etcd/raft: log.go, commitTo)
+#: the error of an orderer that has lost blocks which the Raft leader knows it had (go.etcd.io/etcd/raft: log.go,
+#: commitTo)
 BEHIND = r"tocommit\(\d+\) is out of range"
 #: the Secret with an orderer's or peer's TLS certificate and key
 NODE_TLS = ("{release}-tls", "servercrt", "serverkey")
 CA_TLS = ("fabric-ca-server-certs", "tls.crt", "tls.key")
 
-#: fabric-catools, alias certs: enrols the node at its CA; the original script hides failures
+#: fabric-catools (alias certs), which enrols a node with its CA. The upstream script hides failures
 CERTS = (
     init_container(r"{release}-certs-job", COPY_CONTAINER, 0.05, kind="Job"),
     job_container(r"{release}-certs-job", r"generate-certs", 1.5, "fabric-certs"),
@@ -40,7 +41,7 @@ CERTS = (
 
 #: an init container that waits for Secrets
 _wait = partial(init_container, patience=300.0)
-#: fabric-cli, alias peer: a shell beside a peer
+#: fabric-cli (alias peer), which provides a shell next to a peer
 CLI = (
     _wait(r"{release}-cli", r"certificates-init", 0.2, kind="Deployment", waits_for=("admin-msp", "admin-tls")),
     server_container(r"{release}-cli", r"cli", 0.3, kind="Deployment"),
@@ -71,7 +72,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         *CERTS,
         init_container(r"fabric-orderernode-{release}", r"kafka-healthcheck", 0.1),
         _wait(r"fabric-orderernode-{release}", r"certificates-init", 0.2, waits_for=_NODE_SECRETS),
-        # the log of consensus: fabric, orderer/consensus/etcdraft/chain.go
+        # the consensus log lines come from fabric, orderer/consensus/etcdraft/chain.go
         server_container(
             r"fabric-orderernode-{release}",
             r"fabric-orderer",
@@ -98,7 +99,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         _wait(r"fabric-peernode-{release}", r"certificates-init", 0.2, waits_for=_NODE_SECRETS),
         server_container(r"fabric-peernode-{release}", r"couchdb", 0.3, ServedPort(5984, "http")),
         server_container(r"fabric-peernode-{release}", r"grpc-web", 0.2, GRPC_WEB),
-        # the container has the release's name
+        # the container is named after the release
         server_container(
             r"fabric-peernode-{release}",
             r".+",
@@ -115,7 +116,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         VERSION,
         init_container(r"{release}-job", COPY_CONTAINER, 0.05, kind="Job"),
         job_container(r"{release}-job", r"generate-artifacts", 2.0, "fabric-genesis"),
-        # excludes the clean-up Jobs of the CA and of the enrolments, whose containers have the same name
+        # excludes the CA and enrolment cleanup Jobs, whose containers have the same name
         job_container(
             r"(?P<release>(?!fabric-ca-server-cleanup)(?!.+-certs-cleanup).+)-cleanup",
             r"delete-secrets",
@@ -158,7 +159,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
     ),
     "fabric-external-chaincode": describe_pods(
         CHAINCODE_VERSION,
-        # the container's name consists of the chaincode's name and version
+        # the container is named after the chaincode and its version
         server_container(r"cc-(?P<chaincode>.+)", r".+", 0.5, ServedPort(9999, "grpc"), kind="Deployment"),
     ),
     "fabric-operations-console": describe_pods(

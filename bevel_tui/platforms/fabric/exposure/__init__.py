@@ -1,1 +1,1 @@
-"""What closes a Fabric organization to strangers: its passwords, and the patches and scripts that use them."""
+"""The passwords that protect a closed Fabric organization, and the patches and scripts that use them."""

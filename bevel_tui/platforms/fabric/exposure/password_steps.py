@@ -1,6 +1,7 @@
-"""The Secrets with the passwords of a closed organization, and the containers that get each password.
+"""Plan the password Secrets of a closed organization, and pass each password to the containers that need it.
 
-A container gets only its own passwords. The CA mounts the whole Secret instead, so that a new node does not restart it.
+Each container only gets its own passwords. The exception is the CA, which mounts the whole Secret so that adding a node
+doesn't restart it.
 """
 
 from __future__ import annotations
@@ -20,7 +21,8 @@ from bevel_tui.platforms.fabric.names import fabric_roles, releases, releases_by
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
-#: Init containers that read the node's keys with kubectl or log in to Vault. They end before the node starts.
+#: Init containers that need a token to read the node's keys with kubectl or to log in to Vault. They exit before the
+#: node starts.
 _TOKEN_HOLDERS = {
     "fabric-ca-server": ("ca-certs-init",),
     "fabric-orderernode": ("certificates-init",),
@@ -30,7 +32,7 @@ _ENROLMENT = ("generate-certs",)
 
 
 def list_identities(network: Network, organization: Organization) -> dict[str, str]:
-    """The identities that the enrolment Jobs register, by the name before ``-msp`` and ``-tls`` of their Secrets."""
+    """Return the identities that the enrolment Jobs register, keyed by their Secret name without -msp or -tls."""
     namespace = namespace_of(network, organization)
     nodes = [release.name for release in releases(network, organization) if release.role in ("orderer", "peer")]
     return {
@@ -41,7 +43,7 @@ def list_identities(network: Network, organization: Organization) -> dict[str, s
 
 
 def plan_secrets(network: Network, organization: Organization) -> tuple[Step, ...]:
-    """The steps that store the organization's passwords. Empty for an open organization."""
+    """Return the steps that store a closed organization's passwords. An open organization has none."""
     if not organization.is_closed:
         return ()
     roles = fabric_roles(organization)
@@ -62,7 +64,10 @@ def plan_secrets(network: Network, organization: Organization) -> tuple[Step, ..
 
 
 def restrict_pods(step: ReleaseStep, organization: Organization) -> ReleaseStep:
-    """Return the step of a closed organization with its passwords, and without tokens for its running containers."""
+    """Add the passwords to a closed organization's step, and remove API tokens from its long-running containers.
+
+    An open organization's step is returned unchanged.
+    """
     if not organization.is_closed:
         return step
     passwords = list(_list_variables(step, organization))

@@ -1,1 +1,1 @@
-"""Checks of a running Fabric network: its components, its channels, and a transaction."""
+"""Health checks for a running Fabric network: its components, its channels, and a test transaction."""

@@ -1,4 +1,4 @@
-"""The checks of Fabric networks."""
+"""Register the health checks and probes for Fabric networks."""
 
 from __future__ import annotations
 
@@ -37,22 +37,25 @@ async def _check_certificates(network: Network, pods: PodRunner) -> list[CheckRe
     return await check_certificates(network, pods)
 
 
-def _failed_components(answer: str) -> list[str]:
-    """The problems in an answer of ``/healthz``. A peer whose chaincode runs as a server needs no Docker daemon,
-    although the chart configures one."""
+def _list_failed_components(response: str) -> list[str]:
+    """Return the failed components in a ``/healthz`` response.
+
+    Docker is ignored: the chart configures a Docker daemon, but a peer doesn't need one if its chaincode runs as a
+    server.
+    """
     try:
-        health = json.loads(answer)
+        health = json.loads(response)
         failed = [str(check["component"]) for check in health.get("failed_checks") or ()]
         status = health["status"]
     except (ValueError, TypeError, KeyError, AttributeError, RecursionError):
-        return [answer[:100]]
+        return [response[:100]]
     if failed or status == "OK":
         return [component for component in failed if component != "docker"]
     return [str(status)]
 
 
-def _judge_health(component: str, answer: str) -> AnswerVerdict | None:
-    return unhealthy_component(component, answer, _failed_components(answer))
+def _evaluate_health(component: str, response: str) -> AnswerVerdict | None:
+    return unhealthy_component(component, response, _list_failed_components(response))
 
 
 def _list_channels(network: Network, node: LedgerNode) -> list[str]:
@@ -70,7 +73,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         foreign_contracts=frozenset(one.name for one in definitions if one.external and one.external.address),
         other_programs=(
             Program("chaincode", "chaincode", 9999),
-            # the welcome message needs no login. A peer's /healthz asks CouchDB, too
+            # CouchDB's welcome page requires no login. The peer's /healthz also checks CouchDB
             Program("CouchDB", "peer", 5984, "/", container="couchdb", witness="ops"),
         ),
         client_endpoint="grpc",
@@ -78,7 +81,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
     )
 
 
-POD_PROBES = {OPERATIONS: PodProbe("healthz", _judge_health)}
+POD_PROBES = {OPERATIONS: PodProbe("healthz", _evaluate_health)}
 
 CHECKS = Checks(
     probes={

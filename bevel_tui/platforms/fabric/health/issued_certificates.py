@@ -1,7 +1,7 @@
-"""Find the certificates and identities that strangers may have got from a CA while it was open.
+"""Find certificates and identities that outsiders may have obtained from a CA while it was open.
 
-A new password ends no certificate. A certificate is the organization's own if its public key is that of a certificate in
-the organization's Secrets, which also holds after a renewal.
+Changing a password does not invalidate any certificate. A certificate counts as the organization's own if its public
+key matches a certificate in the organization's Secrets, which remains true after a renewal.
 """
 
 from __future__ import annotations
@@ -32,13 +32,18 @@ if TYPE_CHECKING:
 ROLE = "fabric-certificates"
 UNKNOWN = "exposure-unknown-certificate"
 UNLISTED = "exposure-unlisted-certificates"
-#: The client puts the name of its pod into a certificate. The Jobs discard the keys of the CA's administrator.
+#: Identifies certificates from enrolment Jobs, which discard the CA administrator's keys. The client puts its pod's
+#: name into the certificate.
 _JOB_HOST = re.compile(r".+-certs-job-\w+")
-_REMEDY = "Revoke them with this command. Leave out those that you have requested yourself, such as for applications."
+_REMEDY = "Revoke them with this command. Omit any that you requested yourself, for example for applications."
 
 
 async def check_certificates(network: Network, pods: PodRunner) -> list[CheckResult]:
-    """One result for each organization that a closing has changed in the clusters of `pods`. It logs in to the CAs as their administrator."""
+    """Check which certificates each organization's CA has issued, after the network has been closed.
+
+    Return one result for each organization that bevel-tui deployed in the clusters of `pods`. The check logs in to each
+    CA as its administrator.
+    """
     return [
         judge(network, organization, await pods.run(build_command(network, organization)))
         for organization in network.organizations
@@ -47,7 +52,7 @@ async def check_certificates(network: Network, pods: PodRunner) -> list[CheckRes
 
 
 def build_command(network: Network, organization: Organization) -> PodCommand:
-    """The command that lists the certificates. Its pod mounts no private key."""
+    """Build the pod command that lists the certificates issued by an organization's CA. The pod mounts no private keys."""
     view = FabricView(network)
     sources = [
         project_secret(CA_CERTS, {"tls.crt": "ca.crt"}),
@@ -76,7 +81,7 @@ def build_command(network: Network, organization: Organization) -> PodCommand:
 
 
 def judge(network: Network, organization: Organization, answer: PodAnswer) -> CheckResult:
-    """The result from the pod's output. A list that is incomplete gives a warning, too."""
+    """Turn the pod's output into a check result, which is a warning if the list is incomplete or has unknown entries."""
     reports: dict[str, list[str]] = defaultdict(list)
     for kind, details in read_reports(answer.lines):
         reports[kind].append(details)
@@ -86,13 +91,13 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
         cluster=organization.cluster,
         target=f"the CA of {organization.name}",
         status="ok",
-        summary="it knows only the identities of the preset, and their own certificates",
+        summary="it has only the preset's identities and their certificates",
         facts={"organization": organization.name},
     )
     issued = _parse_certificates(reports["issued"])
     if reports["count"] != [str(len(issued))]:
         return result.model_copy(update=_describe_incomplete_list(answer, reports["refused"]))
-    return result.model_copy(update=_describe_strangers(network, organization, issued, reports))
+    return result.model_copy(update=_describe_unknown_entries(network, organization, issued, reports))
 
 
 def _describe_incomplete_list(answer: PodAnswer, refusals: Sequence[str]) -> dict[str, object]:
@@ -104,25 +109,25 @@ def _describe_incomplete_list(answer: PodAnswer, refusals: Sequence[str]) -> dic
     return {"status": "warning", "code": UNLISTED, "summary": summary, "remedy": remedy}
 
 
-def _describe_strangers(
+def _describe_unknown_entries(
     network: Network, organization: Organization, issued: Sequence[x509.Certificate], reports: dict[str, list[str]]
 ) -> dict[str, object]:
     ca_admin = ca_admin_name(organization)
     own_keys = [certificate.public_key() for certificate in _parse_certificates(reports["held"])]
     without_key = [certificate for certificate in issued if certificate.public_key() not in own_keys]
-    of_jobs = [certificate for certificate in without_key if _is_of_job(certificate, ca_admin)]
-    unknown = [certificate for certificate in without_key if certificate not in of_jobs]
+    issued_to_jobs = [certificate for certificate in without_key if _is_issued_to_job(certificate, ca_admin)]
+    unknown = [certificate for certificate in without_key if certificate not in issued_to_jobs]
     identities = sorted(
         set(reports["identity"]) - {ca_admin, *reports["revoked"], *list_identities(network, organization).values()}
     )
     evidence = (
         *map(_describe_certificate, unknown),
         *(f"identity {name!a} is not in the preset" for name in identities),
-        f"certificates of {ca_admin} that name a Job of bevel-tui: {len(of_jobs)}; an intruder can use such a name, and revoking them does no harm",
+        f"certificates of {ca_admin} issued to bevel-tui Jobs: {len(issued_to_jobs)}; an intruder could fake a Job's name, and revoking them is harmless",
     )
     update: dict[str, object] = {"evidence": evidence}
     if without_key or identities:
-        update["command"] = _build_revocation(network, organization, [*unknown, *of_jobs], identities)
+        update["command"] = _build_revocation(network, organization, [*unknown, *issued_to_jobs], identities)
     if unknown or identities:
         summary = (
             f"it has certificates ({len(unknown)}) or identities ({len(identities)}) that bevel-tui did not request"
@@ -132,7 +137,7 @@ def _describe_strangers(
 
 
 def _parse_certificates(texts: Sequence[str]) -> list[x509.Certificate]:
-    """The readable certificates among texts in Base64."""
+    """Parse Base64-encoded DER certificates, skipping any that are invalid."""
     from cryptography import x509
 
     certificates = []
@@ -144,7 +149,7 @@ def _parse_certificates(texts: Sequence[str]) -> list[x509.Certificate]:
     return certificates
 
 
-def _is_of_job(certificate: x509.Certificate, ca_admin: str) -> bool:
+def _is_issued_to_job(certificate: x509.Certificate, ca_admin: str) -> bool:
     from cryptography import x509
 
     try:
@@ -157,14 +162,14 @@ def _is_of_job(certificate: x509.Certificate, ca_admin: str) -> bool:
 
 def _describe_certificate(certificate: x509.Certificate) -> str:
     name, units = (" ".join(subject_values(certificate, key)) for key in ("CN", "OU"))
-    begins = f"{certificate.not_valid_before_utc:%Y-%m-%d %H:%M} UTC"
-    return f"serial number {certificate.serial_number:x}: {name!a} with OU {units!a}, valid since {begins}"
+    valid_from = f"{certificate.not_valid_before_utc:%Y-%m-%d %H:%M} UTC"
+    return f"serial number {certificate.serial_number:x}: {name!a} with OU {units!a}, valid from {valid_from}"
 
 
 def _build_revocation(
     network: Network, organization: Organization, certificates: Sequence[x509.Certificate], identities: Sequence[str]
 ) -> str:
-    """The command that revokes them at the CA and in all channels."""
+    """Build the command line that revokes the certificates and identities at the CA and in all channels."""
     consents = [f"{IDENTITY}{organization.name}/{name}" for name in identities if name.isprintable()]
     consents += [f"{CERTIFICATE}{organization.name}/{certificate.serial_number:x}" for certificate in certificates]
     return " ".join([f"bevel-tui deploy {network.name}", *(f"--allow-destructive {quoted(name)}" for name in consents)])

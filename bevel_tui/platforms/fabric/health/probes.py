@@ -1,4 +1,4 @@
-"""One probe for each of Fabric's components, in its own protocol."""
+"""Probe each kind of Fabric component using its own protocol."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ from bevel_tui.records.steps import Endpoint
 
 
 async def fabric_operations(target: Target, unused_parts: Collection[str] = (), pause: float = 1.0) -> ProbeResult:
-    """GET /healthz of a Fabric component's operations service (plain HTTP).
+    """Probe /healthz on a Fabric component's operations service, over plain HTTP.
 
-    A component is healthy if all its failed checks are about `unused_parts`: on nodes without Docker, every peer
-    answers 503. `pause` is the time in seconds between the two readings of a peer's heights.
+    The component counts as healthy if only `unused_parts` fail, because every peer returns 503 on a machine without
+    Docker. `pause` is the number of seconds between the two samples of a peer's block heights.
     """
     phases: dict[str, float] = {}
     response = await http(target, None, False, phases, path="/healthz")
@@ -43,9 +43,9 @@ async def fabric_operations(target: Target, unused_parts: Collection[str] = (), 
 
 
 async def _read_channels(target: Target, pause: float) -> dict[str, str]:
-    """The facts that `ledger_comparison` compares. Empty if the component has no metrics or no channel.
+    """Return the channel facts that `ledger_comparison` needs, or nothing if the component has no metrics or channels.
 
-    A peer is read twice, which shows whether it gets new blocks.
+    A peer is sampled twice to see whether it is receiving new blocks.
     """
     with contextlib.suppress(ProbeError):
         first = last = await _read_metrics(target)
@@ -62,14 +62,14 @@ async def _read_metrics(target: Target) -> list[LedgerFigures]:
 
 
 def _read_reasons(checks: object) -> dict[str, object]:
-    """The reasons of failed health checks by component."""
+    """Return the reason for each failed health check, by component."""
     if not isinstance(checks, list):
         return {}
     return {str(check.get("component")): check.get("reason") for check in checks if isinstance(check, dict)}
 
 
 async def probe_ca(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """GET /cainfo of a Fabric CA, with verified TLS."""
+    """Probe /cainfo on a Fabric CA, verifying its TLS certificate."""
     phases: dict[str, float] = {}
     response = await http(target, trust, True, phases, path="/cainfo")
     must_be_served(response, target, phases)
@@ -80,12 +80,15 @@ async def probe_ca(endpoint: Endpoint, target: Target, trust: Trust | None) -> P
         raise ProbeError("answer", summary, evidence=quote_response(response, target), phases=phases)
     version = result.get("Version", "unknown")
     evidence = (*target.route, f"CAName {name or '(empty)'}, version {version}")
-    return ProbeResult(f"the CA is responding as {name or 'unnamed'}", evidence, phases)
+    return ProbeResult(f"the CA is responding as {name or '(unnamed)'}", evidence, phases)
 
 
 async def probe_grpc(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """TLS with ALPN h2, which gRPC clients require, and the gRPC health call. If the component does not support that
-    call, HTTP/2 is sufficient, because further requests need a client certificate."""
+    """Probe a gRPC endpoint with a TLS handshake (ALPN h2, which gRPC clients require) and a gRPC health check.
+
+    If the component does not implement the health check, an HTTP/2 response is enough, because any other request would
+    need a client certificate.
+    """
     phases: dict[str, float] = {}
     try:
         async with secured(target, context(trust, ("h2",)), phases, sni=target.host) as streams:
@@ -94,17 +97,17 @@ async def probe_grpc(endpoint: Endpoint, target: Target, trust: Trust | None) ->
                 summary = "the TLS server does not offer HTTP/2 (ALPN h2), which gRPC needs"
                 evidence = (*target.route, f"ALPN {protocol or 'none'}")
                 raise ProbeError("answer", summary, evidence=evidence, phases=phases)
-            health_answer = await health(streams, target, phases)
+            health_response = await health(streams, target, phases)
     except ssl.SSLCertVerificationError as error:
         raise await wrong_certificate_error(target, error, phases) from error
     except OSError as error:
         if isinstance(error, ssl.SSLError) and "CERTIFICATE_REQUIRED" in str(error.reason):
-            summary = "the component offers gRPC to clients that present a certificate"
+            summary = "the component serves gRPC, but requires a client certificate"
             return ProbeResult(summary, (*target.route, "ALPN h2"), phases)
         raise ProbeError("closed", "the component closed the connection after the handshake", phases=phases) from error
-    evidence = (*target.route, "ALPN h2", f"grpc.health.v1: {health_answer.words}")
-    if health_answer.serving is False:
-        summary = f"the component is responding over gRPC, but reports the status: {health_answer.words}"
+    evidence = (*target.route, "ALPN h2", f"grpc.health.v1: {health_response.words}")
+    if health_response.serving is False:
+        summary = f"the component is responding over gRPC, but reports the status: {health_response.words}"
         raise ProbeError("answer", summary, evidence=evidence, phases=phases)
-    state = "serving gRPC" if health_answer.serving else "responding over gRPC (HTTP/2)"
+    state = "serving gRPC" if health_response.serving else "responding over gRPC (HTTP/2)"
     return ProbeResult(f"the component is {state}", evidence, phases)

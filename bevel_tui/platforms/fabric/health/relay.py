@@ -1,9 +1,11 @@
-"""Ask a peer to pass a read to the peers of an organization, or through them to a chaincode.
+"""Test a peer's outgoing connections by having it relay a query to an organization's peers or to their chaincode.
 
-A peer that cannot connect to another cluster still gets its gossip and its blocks, over connections that the other side has
-opened. So all its metrics look healthy. Its Gateway service uses the connections that collect endorsements, and a read through
-that service is the only test of them that needs no pod and no transaction. The peer's own identity signs the read, because it
-has the fewest rights, and because the Gateway drops its connection to a peer that refuses a signature.
+A peer that cannot connect to another cluster still receives gossip and blocks over connections that the other side
+opened, so all its metrics look healthy. Its Gateway service, however, uses the same connections as endorsement does,
+and a query through it is the only way to test them without a pod or a transaction.
+
+The query is signed with the peer's own identity, because that has the fewest permissions, and because the Gateway drops
+its connection to any peer that rejects a signature.
 """
 
 from __future__ import annotations
@@ -20,25 +22,27 @@ from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, connec
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.network import Network
 
-#: The contract API of every language has this function. Any other chaincode answers with an error of its own
+#: The contract API provides this function in every language. Chaincodes that don't use that API respond with their own
+#: error
 GET_METADATA = "org.hyperledger.fabric:GetMetadata"
-#: a peer's words for a chaincode that an organization lacks, and for one that waits for its Init
+#: the peer's errors for a chaincode that is not installed in an organization, and for one that is not initialized yet
 #: [hyperledger/fabric: internal/pkg/gateway/registry.go, core/chaincode/chaincode_support.go]
 _NOT_INSTALLED = "no peers available to evaluate"
 _NOT_INITIALIZED = "has not been initialized"
-#: in the error of another peer that was reached and has refused, as for a revoked certificate [grpc-go: status]
-_ANSWERED = "rpc error: code = Unknown"
+#: appears in the error if the other peer was reached but rejected the query, e.g. for a revoked certificate [grpc-go:
+#: status]
+_REJECTED_BY_PEER = "rpc error: code = Unknown"
 
 
 def describe_relay(network: Network) -> Relay | None:
-    """None for Fabric 2.2, which has no Gateway service."""
+    """Describe how the network's peers relay queries. Return None for Fabric 2.2, which has no Gateway service."""
     if has_system_channel(network):
         return None
     return Relay("peer", 7051, "{release}-msp", partial(_list_partners, network), partial(_send_reads, network))
 
 
 def _list_partners(network: Network, organization: str) -> list[RelayedRead]:
-    """A read for each organization that shares a channel with this one, in the first such channel."""
+    """Return one query for each organization that shares a channel with `organization`, on the first shared channel."""
     partners: dict[str, str] = {}
     for channel in channels(network):
         if organization in channel.participants:
@@ -67,7 +71,8 @@ async def _send_reads(
             return {read: one for read, one in zip(some, results, strict=True) if isinstance(one, GrpcError)}
 
         errors = await send(reads)
-        # A connection that has failed earlier refuses calls until its next attempt. The refusal makes the peer open a new one.
+        # A connection that failed earlier rejects calls until it reconnects. The rejection triggers a reconnect, so
+        # retry once.
         refused = [read for read, error in errors.items() if error.status == Status.UNAVAILABLE]
         errors = {read: error for read, error in errors.items() if read not in refused} | await send(refused)
 
@@ -81,18 +86,21 @@ async def _send_reads(
 
 
 def _judge_error(read: RelayedRead, error: GrpcError, refusal: str, *, is_own: bool) -> ReadOutcome | None:
-    """None if the error says nothing about the way, as when a policy forbids reads to peers [internal/pkg/gateway/apiutils.go]."""
+    """Convert the error from a relayed query into an outcome [internal/pkg/gateway/apiutils.go].
+
+    Return None if the error says nothing about connectivity, for example if a policy forbids queries from peers.
+    """
     if error.status == Status.UNKNOWN:  # the chaincode's own error
         return ReadOutcome("answers")
     if error.status == Status.DEADLINE_EXCEEDED:
         return ReadOutcome("silent", error.message)
     if error.status == Status.UNAVAILABLE and refusal and not read.contract:
-        return ReadOutcome("unasked" if _ANSWERED in refusal else "silent", refusal)
-    if error.status == Status.ABORTED and _NOT_INITIALIZED not in refusal:  # the peer was reached, and has failed
+        return ReadOutcome("unasked" if _REJECTED_BY_PEER in refusal else "silent", refusal)
+    if error.status == Status.ABORTED and _NOT_INITIALIZED not in refusal:  # the peer was reached but failed
         return ReadOutcome("silent" if read.contract else "unasked", refusal or error.message)
-    if error.status == Status.UNIMPLEMENTED:  # the Gateway service is off, so only clients of older SDKs can work
+    if error.status == Status.UNIMPLEMENTED:  # the Gateway service is disabled, so only older SDKs work
         return ReadOutcome("unasked", error.message)
-    # gossip tells the chaincodes of other organizations only some seconds later
+    # only for the peer's own organization, because gossip takes a few seconds to announce the others' chaincodes
     if read.contract and is_own and _NOT_INSTALLED in error.message:
         return ReadOutcome("silent", error.message)
     return None

@@ -1,10 +1,12 @@
-"""Prove that a Fabric ledger works with a transaction that two or more organizations endorse, read at a peer of each.
+"""Verify a Fabric ledger end to end, by sending a test transaction and reading it back from each endorser's peer.
 
-The administrator of the organization that committed the chaincode sends it, from a pod that mounts its Secret. The
-call changes nothing unless the preset names one (`Chaincode.check`). The contract API of every language has
-`org.hyperledger.fabric:GetMetadata`. For chaincodes without that API, the call is a query of the peers' own
-`_lifecycle` for the channel's chaincodes. A network without chaincodes gets that query too, from a member of one of its
-channels. Both calls are endorsed, ordered and validated like any transaction.
+The transaction is endorsed by two or more organizations. It is sent as the administrator of the organization that
+committed the chaincode, from a pod that mounts the administrator's Secret.
+
+Unless the preset specifies a call (`Chaincode.check`), the transaction changes nothing. It calls
+`org.hyperledger.fabric:GetMetadata`, which the contract API provides in every language. For chaincodes that don't use
+that API, it asks the `_lifecycle` system chaincode for the channel's chaincodes. In a network without chaincodes, a
+channel member sends that same query. Both calls are endorsed, ordered and validated like any other transaction.
 """
 
 from __future__ import annotations
@@ -30,25 +32,25 @@ from bevel_tui.records.restricted_job import JobVolume, read_reports
 from bevel_tui.records.text.shell import kubectl, read_script
 
 ROLE = "fabric-transaction"
-#: seconds within which every endorsing peer must have the transaction
-PATIENCE = 30
+#: how many seconds to wait for the transaction to reach every endorsing peer
+_TIMEOUT_SECONDS = 30
 _LIFECYCLE = "_lifecycle"
 _REFUSED = "ledger-refused-transaction"
 
 
 @dataclass(frozen=True, slots=True)
 class CheckCall:
-    """Who sends the test transaction, where to, and who endorses it."""
+    """The channel, sender, endorsers and chaincode of a test transaction."""
 
     channel: str
     sender: Organization
     endorsers: Sequence[Organization]
     chaincode: Chaincode | None = None
-    """None for a query of `_lifecycle` in a network without chaincodes."""
+    """None in a network without chaincodes, where `_lifecycle` is queried instead."""
 
 
 async def prove(network: Network, pods: PodRunner) -> CheckResult:
-    """Send the transaction and find it at every endorsing organization. The result is `skipped` if none can be sent."""
+    """Send a test transaction and read it back from every endorser. The result is `skipped` if none can be sent."""
     ours = {o.name for o in network.organizations if o.managed and o.cluster in pods.clusters}
     calls = list_calls(network, ours)
     if not calls:
@@ -64,7 +66,8 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
         result = report_pod_problem(network, call.sender.cluster, problem)
     else:
         result = judge(answer.lines, network, call)
-    # Other parties may not have started or joined yet, and an adopted channel can have policies of its own
+    # Other operators' organizations may not be running or have joined yet, and an adopted channel may have its own
+    # policies
     depends_on_others = any(o.name not in ours or o.state == "existing" for o in network.organizations)
     if call.chaincode is None and depends_on_others and result.code == _REFUSED:
         skipped = nothing_sent(network, call.sender.cluster, f"it cannot be endorsed in channel {call.channel} yet")
@@ -73,7 +76,7 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
 
 
 def list_calls(network: Network, ours: Container[str]) -> list[CheckCall]:
-    """The possible calls, the best first. `ours` names the organizations in whose namespaces a pod can run."""
+    """Return the possible test calls, best first. `ours` are the organizations in whose namespaces a pod can be run."""
     by_name = {organization.name: organization for organization in network.organizations}
     definitions = chain.from_iterable(split_by_channel(network, chaincode) for chaincode in chaincodes(network))
     calls = []
@@ -85,7 +88,7 @@ def list_calls(network: Network, ours: Container[str]) -> list[CheckCall]:
     for channel in channels(network):
         members = [by_name[name] for name in channel.participants]
         own_members = [member for member in members if member.name in ours]
-        # the channel's LifecycleEndorsement policy asks for a majority
+        # the channel's LifecycleEndorsement policy requires a majority
         endorsers = own_members if 2 * len(own_members) > len(members) else members
         if members:
             calls.append(CheckCall(channel.name, (own_members or members)[0], endorsers))
@@ -93,22 +96,23 @@ def list_calls(network: Network, ours: Container[str]) -> list[CheckCall]:
 
 
 def command(network: Network, call: CheckCall) -> PodCommand:
-    """The pod's command, in the namespace of the sender."""
+    """Build the pod command that sends the test transaction from the sender's namespace."""
     planned = Chaincodes(network)
     sender = call.sender
     namespace = planned.namespace(sender)
-    lifecycle = _call_argument(["QueryChaincodeDefinitions", ""])
+    lifecycle = _format_call_argument(["QueryChaincodeDefinitions", ""])
     if call.chaincode is None:
-        # Only a chaincode's commit brings the other members' CA certificates into this namespace, so the pod asks the channel
+        # The other members' CA certificates are only copied here for a chaincode commit, so the pod gets them from the
+        # channel
         ids = list_stated_ids(network)
         msp_ids = " ".join(f"{member.name}={find_msp_id(ids, member.name)}" for member in call.endorsers)
         callee = {"CHAINCODE": _LIFECYCLE, "CALL": lifecycle, "MSP_IDS": msp_ids}
         material = planned.material(sender, "peer0")
     else:
-        arguments = _call_argument(call.chaincode.check) if call.chaincode.check else ""
+        arguments = _format_call_argument(call.chaincode.check) if call.chaincode.check else ""
         callee = {"CHAINCODE": call.chaincode.name, "CALL": arguments, "MSP_IDS": ""}
         material = planned.material(sender, "peer0", *planned.endorser_authorities(sender, call.endorsers))
-    for source in material:  # a pod whose files are missing would wait for them
+    for source in material:  # otherwise the pod would hang if a file is missing
         next(iter(source.values()))["optional"] = True
     return PodCommand(
         cluster=sender.cluster,
@@ -125,23 +129,23 @@ def command(network: Network, call: CheckCall) -> PodCommand:
             "ORDERERS": " ".join(planned.orderer_addresses(sender)),
             "CHANNEL": call.channel,
             **callee,
-            "METADATA": _call_argument([GET_METADATA]),
+            "METADATA": _format_call_argument([GET_METADATA]),
             "LIFECYCLE": lifecycle,
             "ENDORSERS": " ".join(f"{member.name}={planned.endorser(member)}" for member in call.endorsers),
-            "PATIENCE": str(PATIENCE),
+            "PATIENCE": str(_TIMEOUT_SECONDS),
         },
         mounts=(JobVolume("keys", "/keys", {"projected": {"sources": material}}),),
-        seconds=3 * PATIENCE,
+        seconds=3 * _TIMEOUT_SECONDS,
     )
 
 
-def _call_argument(arguments: Sequence[str]) -> str:
-    """The argument for `peer chaincode -c`, without characters that Kubernetes replaces in environment variables."""
+def _format_call_argument(arguments: Sequence[str]) -> str:
+    """Format the argument of `peer chaincode -c`, escaping `$` so that Kubernetes does not expand it."""
     return json.dumps({"Args": list(arguments)}).replace("$", "\\u0024")
 
 
 def judge(lines: Sequence[str], network: Network, call: CheckCall) -> CheckResult:
-    """The result from the pod's output."""
+    """Turn the output of the test transaction's pod into a check result."""
     sender = call.sender
     members = call.endorsers
     chaincode = call.chaincode.name if call.chaincode else _LIFECYCLE
@@ -168,25 +172,26 @@ def judge(lines: Sequence[str], network: Network, call: CheckCall) -> CheckResul
             remedy="Check whether every endorsing organization has a running peer, and whether the channel has a leader (ledger-channels).",
             evidence=(f"called: {callee}",),
         )
-    return _judge_readings(details_by_kind["sent"][0], details_by_kind.get("read", ()), result, sender, members)
+    return _evaluate_reads(details_by_kind["sent"][0], details_by_kind.get("read", ()), result, sender, members)
 
 
-def _judge_readings(
+def _evaluate_reads(
     sent: str,
-    readings: Sequence[str],
+    reads: Sequence[str],
     result: partial[CheckResult],
     sender: Organization,
     members: Sequence[Organization],
 ) -> CheckResult:
-    call, begun, ended = sent.rsplit(" ", 2)
+    call, started, ended = sent.rsplit(" ", 2)
     transaction, _, callee = call.partition(" ")
     evidence = [f"transaction {transaction}", f"called: {callee}"]
     blocks: dict[str, int | None] = {}
-    for line in readings:
+    for line in reads:
         endorser, block, *more = line.split(" ", 2)
         name, _, address = endorser.partition("=")
-        blocks[name] = _block_number(block)
-        evidence.append(f"{name}: {address}: " + (f"block {blocks[name]}" if blocks[name] else " ".join(more)))
+        blocks[name] = _parse_block_number(block)
+        outcome = f"block {blocks[name]}" if blocks[name] else " ".join(more)
+        evidence.append(f"{name}: {address}: {outcome}")
     missing = [member.name for member in members if blocks.get(member.name) is None]
     if missing:
         return result(
@@ -200,16 +205,18 @@ def _judge_readings(
     endorsed = " and ".join(member.name for member in members)
     summary = (
         f"a transaction sent in {sender.cluster} and endorsed by {endorsed} was read in {', '.join(dict.fromkeys(other_clusters))} "
-        f"after {float(ended) - float(begun):.1f} s (block {blocks[members[-1].name]})"
+        f"after {float(ended) - float(started):.1f} s (block {blocks[members[-1].name]})"
     )
     return result(status="ok", summary=summary, evidence=tuple(evidence))
 
 
-def _block_number(block: str) -> int | None:
-    """The number in the first bytes of a block (hexadecimal): field 1 of its header, which is field 1 of the block
-    (fabric-protos: common/common.proto)."""
+def _parse_block_number(block: str) -> int | None:
+    """Return the block number from the hex-encoded first bytes of a block, or None if it cannot be read.
+
+    The number is field 1 of the header, which is field 1 of the block (fabric-protos: common/common.proto).
+    """
     try:
         data = bytes.fromhex(block[: len(block) // 2 * 2])
     except ValueError:
         return None
-    return read_number(data, 1, 1) or None  # block 0 holds no call
+    return read_number(data, 1, 1) or None  # block 0 never contains a call

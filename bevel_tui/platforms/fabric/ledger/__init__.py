@@ -1,1 +1,1 @@
-"""Reading of Fabric's blocks. A pod reads them, because the administrator's key must stay in its cluster."""
+"""Read Fabric blocks. This is done in a pod, because the administrator's key must not leave its cluster."""

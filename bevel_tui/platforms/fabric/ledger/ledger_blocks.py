@@ -1,6 +1,7 @@
-"""Blocks of Fabric channels, from the summaries that a pod prints (`ledger_script`). Pure.
+"""Build Fabric blocks from the summaries that the reader pod prints (see `ledger_script`).
 
-A summary has only the fields that users see. Texts and lists in it are short, and `…` marks what was left out.
+A summary only contains the fields that are shown to users. Long strings and lists are truncated, which is marked with
+`…`. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from bevel_tui.protobuf import read_bytes, read_fields, read_text
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 from bevel_tui.records.objects import JsonView
 
-#: a node's validation codes [fabric-protos: peer/transaction.proto, TxValidationCode]
+#: transaction validation codes [fabric-protos: peer/transaction.proto, TxValidationCode]
 VALIDATION_CODES = {
     **dict(
         enumerate(
@@ -56,26 +57,26 @@ VALIDATION_CODES = {
     254: "NOT_VALIDATED",
     255: "INVALID_OTHER_REASON",
 }
-#: the type of a transaction with a configuration [fabric-protos: common/common.proto, HeaderType]
+#: the header type of a configuration transaction [fabric-protos: common/common.proto, HeaderType]
 _CONFIG = 1
 _LIFECYCLE = {
     "ApproveChaincodeDefinitionForMyOrg": "approve chaincode",
     "CommitChaincodeDefinition": "commit chaincode",
 }
-_CUT = "…"
+_ELLIPSIS = "…"
 
 
 class BlockParts:
-    """Joins the summaries of large blocks. `organizations` are the names in the preset by MSP."""
+    """Reassembles blocks whose summaries are split into several parts. `organizations` maps MSP IDs to preset names."""
 
     def __init__(self, organizations: Mapping[str, str]) -> None:
         self._organizations = organizations
         self._transactions: dict[str, list[LedgerTransaction]] = {}
-        #: the number of the last block of each channel
+        #: the number of the last block seen in each channel
         self._last: dict[str, int] = {}
 
     def add(self, summary: Mapping[str, object]) -> LedgerBlock | None:
-        """The block, if this is the last part of it."""
+        """Add one part of a block's summary. Return the block if it is now complete, otherwise None."""
         part = JsonView(summary)
         channel = str(part["channel"])
         number = int(part["number"])
@@ -95,7 +96,7 @@ class BlockParts:
         return replace(block, details={**block.details, "left out before it": left_out})
 
     def add_line(self, line: str) -> LedgerBlock | None:
-        """Like `add`, for any line of a pod."""
+        """Like `add`, but take a raw line of pod output and ignore it unless it is a block summary."""
         document = parse_line(line)
         return self.add(document) if document is not None and "transactions" in document else None
 
@@ -134,7 +135,7 @@ def _make_block(
 
 
 def hash_header(number: int, previous: bytes, data: bytes) -> str:
-    """The hash of a block, in hexadecimal: SHA-256 of its header in ASN.1 [fabric: protoutil/blockutils.go]."""
+    """Return a block's hash in hex: the SHA-256 of its ASN.1-encoded header [fabric: protoutil/blockutils.go]."""
     digits = number.to_bytes(number.bit_length() // 8 + 1, "big")
     fields = b"".join(bytes([tag, len(value)]) + value for tag, value in ((2, digits), (4, previous), (4, data)))
     return hashlib.sha256(bytes([0x30, len(fields)]) + fields).hexdigest()
@@ -157,7 +158,7 @@ def _read_transactions(part: JsonView, organizations: Mapping[str, str]) -> Iter
             **content,
         }
         yield LedgerTransaction(
-            id=entry["id"] or "",  # updates of the configuration have none
+            id=entry["id"] or "",  # configuration updates have no ID
             kind=kind,
             sender=creator.name,
             organization=organizations.get(creator.msp, ""),
@@ -170,7 +171,7 @@ def _read_transactions(part: JsonView, organizations: Mapping[str, str]) -> Iter
 def _describe_content(
     entry: JsonView, identities: Sequence[CertificateOwner], organizations: Mapping[str, str]
 ) -> tuple[str, dict[str, DetailValue]]:
-    """The kind of a transaction, in a few words, and its details."""
+    """Return a short description of a transaction, and its details."""
     if "chaincode" in entry:
         kind, details = _describe_call(entry)
         details["endorsed by"] = tuple(_describe_identity(identities[i], organizations) for i in entry["endorsers"])
@@ -183,12 +184,12 @@ def _describe_content(
 
 
 def _describe_call(entry: JsonView) -> tuple[str, dict[str, DetailValue]]:
-    """What a transaction calls, in a few words, and the details of the call."""
+    """Return a short description of a chaincode call, and its details."""
     chaincode = str(entry["chaincode"])
     arguments = list(entry["arguments"])
     function, *rest = [_read_argument(argument) for argument in arguments] or [""]
     if chaincode == "_lifecycle" and function in _LIFECYCLE and len(arguments) > 1:
-        definition = read_fields(_decode_cut(arguments[1]))
+        definition = read_fields(_decode_truncated(arguments[1]))
         name, version = (definition[field][-1].decode(errors="replace") for field in (2, 3))
         sequence = int.from_bytes(definition.get(1, [b""])[-1], "little")
         defined = f"{name}, version {version}, sequence {sequence}"
@@ -207,7 +208,7 @@ def _describe_configuration(entry: JsonView, organizations: Mapping[str, str]) -
         members = tuple(organizations.get(msp, msp) for msp in entry["members"])
         return "first configuration", {"members": members}
     changed = sorted(entry.texts("changed"))
-    # a changed value also gives a new version to the groups above it
+    # changing a value also bumps the version of the groups above it
     narrowest = [path for path in changed if not any(other.startswith(f"{path}/") for other in changed)]
     signers = tuple(organizations.get(msp, msp) for msp in entry.texts("signers"))
     more = f" and {len(narrowest) - 1} more" if len(narrowest) > 1 else ""
@@ -216,21 +217,21 @@ def _describe_configuration(entry: JsonView, organizations: Mapping[str, str]) -
 
 
 def _read_argument(text: str) -> str:
-    if text.startswith(_CUT):  # "… 3 more"
+    if text.startswith(_ELLIPSIS):  # "… 3 more"
         return text
-    data = _decode_cut(text)
+    data = _decode_truncated(text)
     shown = _clean_text(data.decode(errors="ignore"))
     if not shown.isprintable() or len(shown.encode()) < len(data) - 3:
-        return f"({len(data)}{'+' if text.endswith(_CUT) else ''} bytes)"
-    return f"{shown}{_CUT}" if text.endswith(_CUT) else shown
+        return f"({len(data)}{'+' if text.endswith(_ELLIPSIS) else ''} bytes)"
+    return f"{shown}{_ELLIPSIS}" if text.endswith(_ELLIPSIS) else shown
 
 
-def _decode_cut(text: str) -> bytes:
-    return base64.b64decode(text.removesuffix(_CUT))
+def _decode_truncated(text: str) -> bytes:
+    return base64.b64decode(text.removesuffix(_ELLIPSIS))
 
 
 def _clean_text(text: str) -> str:
-    """Composite keys have zero bytes between their parts."""
+    """Replace the null bytes that separate the parts of a composite key with spaces."""
     return text.strip("\0").replace("\0", " ")
 
 
@@ -240,11 +241,11 @@ def _read_time(text: str) -> float | None:
 
 def _describe_identity(identity: CertificateOwner, organizations: Mapping[str, str]) -> str:
     owner = organizations.get(identity.msp, identity.msp)
-    return f"{identity.name} of {owner}" if identity.name else owner
+    return f"{identity.name} ({owner})" if identity.name else owner
 
 
 def parse_line(line: str) -> JsonView | None:
-    """One line of the pod as JSON. None for other output, such as a message of the shell."""
+    """Parse a line of pod output as a JSON object. Return None for anything else, such as a shell message."""
     if not line.startswith("{"):
         return None
     try:
@@ -255,14 +256,17 @@ def parse_line(line: str) -> JsonView | None:
 
 
 class CertificateOwner(NamedTuple):
-    """The owner of a certificate. `name` is its common name."""
+    """The owner of a certificate. `name` is the certificate's common name."""
 
     msp: str
     name: str
 
 
 def read_identity(entry: str | Mapping[str, str] | None) -> CertificateOwner:
-    """An identity as configtxlator prints it: decoded for creators, as bytes for endorsers. None: nobody signed."""
+    """Parse an identity from configtxlator's output, which has creators decoded and endorsers as raw bytes.
+
+    An `entry` of None means that nobody signed.
+    """
     if entry is None:
         return CertificateOwner("", "")
     if isinstance(entry, str):
@@ -275,13 +279,13 @@ def _read_serialized(data: bytes) -> CertificateOwner:
 
 
 def read_orderer(metadata: bytes) -> CertificateOwner:
-    """The orderer that signed a block. Empty for the first block of a channel, which nobody signs."""
+    """Return the orderer that signed a block. The result is empty for a channel's genesis block, which is unsigned."""
     return _read_serialized(read_bytes(metadata, 2, 1, 1))  # Metadata.signatures, signature_header, creator
 
 
 @functools.lru_cache(maxsize=256)
 def read_common_name(certificate: bytes) -> str:
-    """The common name in a certificate (PEM). Empty if it cannot be read."""
+    """Return the common name in a PEM certificate, or "" if it cannot be read."""
     try:
         return next(iter(subject_values(parse_certificate(certificate), "CN")), "")
     except ValueError:

@@ -1,4 +1,4 @@
-"""The newest blocks of Fabric's peers and orderers, from the metrics of their operations services."""
+"""Track the block heights of Fabric's peers and orderers, using the metrics from their operations services."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from bevel_tui.records.ledger import NodeHeight
 from bevel_tui.records.network import Network, Organization
 
 OPERATIONS = "fabric-operations"
-#: seconds between two readings of the metrics if no block arrives
-_PAUSES = 5
+#: how often the metrics are polled when no new block arrives
+_POLL_SECONDS = 5
 
 
 @dataclass(frozen=True, slots=True)
 class FabricNode:
-    """A peer or an orderer. `operations` is the address of its metrics inside the cluster."""
+    """A peer or an orderer. `operations` is the in-cluster address of its metrics endpoint."""
 
     organization: Organization
     release: str
@@ -32,7 +32,7 @@ class FabricNode:
 
 
 def list_nodes(view: FabricView, channel: str = "") -> list[FabricNode]:
-    """All peers and orderers with their channels, or only those of one channel."""
+    """Return the peers and orderers with their channels, optionally limited to one channel."""
     selected = select_channels(view.network, channel)
     nodes = []
     for organization in view.network.organizations:
@@ -46,41 +46,41 @@ def list_nodes(view: FabricView, channel: str = "") -> list[FabricNode]:
 
 
 def select_channels(network: Network, name: str) -> dict[str, tuple[str, ...]]:
-    """The participants of the channel with this name, or of all channels if it is empty."""
+    """Return the participants of the named channel, or of all channels if `name` is empty, keyed by channel."""
     return {channel.name: channel.participants for channel in channels(network) if name in ("", channel.name)}
 
 
 @dataclass(slots=True)
 class _Height:
-    """What is known about a node in one channel."""
+    """The known state of one node in one channel."""
 
     height: int | None = None
     role: str = ""
-    #: why the metrics tell no height, and why a pod cannot read blocks from the node
+    #: why the height is missing from the metrics, and why the pod cannot read blocks from the node
     metrics_problem: str = ""
     blocks_problem: str = ""
-    has_given_blocks: bool = False
+    has_served_blocks: bool = False
     reported: NodeHeight | None = None
 
 
 class Heights:
-    """The newest block of each node in each channel, as far as it is known. The methods yield what they change."""
+    """Tracks the latest known block of each node in each channel. Each method yields the heights that it changed."""
 
     def __init__(self, *, follows: bool) -> None:
         self.follows = follows
-        #: how many blocks have been read
+        #: the number of blocks read so far
         self.blocks = 0
         self._heights: dict[tuple[str, str, str], _Height] = {}
 
     def read_metrics(self, node: FabricNode, metrics: str) -> Iterator[NodeHeight]:
-        """Read the heights in a node's metrics."""
+        """Update a node's heights from its metrics."""
         by_channel = {figures.channel: figures for figures in read_page(metrics)}
         for channel in node.channels:
             state = self._find(node, channel)
             figures = by_channel.get(channel)
             if figures is not None and (height := figures.height) is not None:
-                # the metrics may be older than the newest block that was read
-                state.height = max(height, state.height or 0) if state.has_given_blocks else height
+                # the metrics may be older than the latest block that was read
+                state.height = max(height, state.height or 0) if state.has_served_blocks else height
                 state.metrics_problem = ""
                 state.role = "leading orderer" if figures.is_leader else node.role
             else:
@@ -88,23 +88,23 @@ class Heights:
             yield from _report(node, channel, state)
 
     def read_silence(self, node: FabricNode, problem: str) -> Iterator[NodeHeight]:
-        """Note why a node's metrics cannot be read."""
+        """Record why a node's metrics cannot be read."""
         for channel in node.channels:
             state = self._find(node, channel)
             state.metrics_problem = problem
             yield from _report(node, channel, state)
 
     def read_block(self, node: FabricNode, channel: str, number: int) -> Iterator[NodeHeight]:
-        """Note that a peer has this block."""
+        """Record that a peer has the given block."""
         self.blocks += 1
         state = self._find(node, channel)
         state.height = max(number, -1 if state.height is None else state.height)
-        state.has_given_blocks = True
+        state.has_served_blocks = True
         state.blocks_problem = ""
         yield from _report(node, channel, state)
 
     def refuse_blocks(self, node: FabricNode, channel: str, problem: str) -> Iterator[NodeHeight]:
-        """Note why the blocks of a peer cannot be read."""
+        """Record why a peer's blocks cannot be read."""
         state = self._find(node, channel)
         state.blocks_problem = problem
         yield from _report(node, channel, state)
@@ -114,7 +114,7 @@ class Heights:
 
 
 def _report(node: FabricNode, channel: str, state: _Height) -> Iterator[NodeHeight]:
-    problem = state.blocks_problem or ("" if state.has_given_blocks else state.metrics_problem)
+    problem = state.blocks_problem or ("" if state.has_served_blocks else state.metrics_problem)
     height = NodeHeight(
         node=node.release,
         organization=node.organization.name,
@@ -132,26 +132,30 @@ def _report(node: FabricNode, channel: str, state: _Height) -> Iterator[NodeHeig
 async def follow_node(
     heights: Heights, node: FabricNode, access: LedgerAccess, reached: NodeAccess
 ) -> AsyncGenerator[NodeHeight]:
-    """Yield what changes at a node that is reached from this machine: every few seconds, and soon after a new block."""
+    """Poll a node that is reachable from this machine, and yield its height changes.
+
+    The node is polled every few seconds, and sooner when a new block arrives.
+    """
     while True:
         seen_blocks = heights.blocks
         metrics, problem = await _read_metrics(reached)
-        for height in heights.read_metrics(node, metrics) if not problem else heights.read_silence(node, problem):
+        changes = heights.read_silence(node, problem) if problem else heights.read_metrics(node, metrics)
+        for height in changes:
             yield height
         if not heights.follows:
             return
-        for _ in range(_PAUSES):
+        for _ in range(_POLL_SECONDS):
             await access.pause(1.0)
             if heights.blocks != seen_blocks:
                 break
 
 
 async def _read_metrics(node: NodeAccess) -> tuple[str, str]:
-    """A node's metrics, or why there are none."""
+    """Fetch a node's metrics. Return them with an empty string, or an empty string with the reason for the failure."""
     if node.target is None:
         return "", "only pods in its cluster can reach it"
     try:
-        answer = await http(node.target, None, False, {}, path="/metrics")
+        response = await http(node.target, None, False, {}, path="/metrics")
     except ProbeError as error:
         return "", error.words
-    return (answer.text, "") if answer.status == 200 else ("", f"it publishes no metrics (HTTP {answer.status})")
+    return (response.text, "") if response.status == 200 else ("", f"it exposes no metrics (HTTP {response.status})")

@@ -1,5 +1,8 @@
-"""Read the channels of a Fabric network: blocks through a pod of one organization for each channel, heights through the
-operations services of all nodes."""
+"""Read the blocks and block heights of a Fabric network's channels.
+
+Each channel's blocks are read by a pod in one member organization. Heights come from the operations services of all
+nodes.
+"""
 
 from __future__ import annotations
 
@@ -26,23 +29,26 @@ from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network, Organization
 
-#: seconds for the search of one block
-_SEARCH = 180
-#: seconds before a pod is tried again that a cluster has refused
-_RETRY = 30.0
+#: the timeout for finding a block
+_SEARCH_SECONDS = 180
+#: how long to wait before retrying a pod that the cluster rejected
+_RETRY_SECONDS = 30.0
 
 
 class ChannelGroup(NamedTuple):
-    """Channels that one pod reads. `readers` are the organizations that can, best first."""
+    """A set of channels that one pod reads.
+
+    `readers` are the organizations that can run the pod, in order of preference.
+    """
 
     channels: tuple[str, ...]
     readers: tuple[Organization, ...]
 
 
 def group_channels(view: FabricView, clusters: Collection[str], channel: str = "") -> list[ChannelGroup]:
-    """All channels, or only one, in as few groups as possible.
+    """Split all channels, or only the given one, into as few groups as possible.
 
-    Raises PodUnavailable if no organization in these clusters can read any of them.
+    Raise PodUnavailable if no organization in `clusters` can read any of them.
     """
     candidates = [o for o in view.network.organizations if o.managed and o.cluster in clusters]
     unread = select_channels(view.network, channel)
@@ -53,16 +59,14 @@ def group_channels(view: FabricView, clusters: Collection[str], channel: str = "
             del unread[name]
     if not groups:
         what = f"channel {channel}" if channel else "the channels"
-        raise PodUnavailable(
-            f"no organization in {what} has its administrator in a cluster that this machine can reach"
-        )
+        raise PodUnavailable(f"no member of {what} has an administrator in a cluster that this machine can reach")
     return groups
 
 
 def _find_largest_group(
     candidates: Sequence[Organization], members: Mapping[str, Sequence[str]]
 ) -> ChannelGroup | None:
-    """The channels of the candidate that is in most of them. None if no candidate is in any."""
+    """Return the channels of the candidate that belongs to the most channels, or None if no candidate belongs to any."""
     joined = {
         candidate.name: tuple(channel for channel, names in members.items() if candidate.name in names)
         for candidate in candidates
@@ -75,26 +79,27 @@ def _find_largest_group(
 async def follow(
     network: Network, access: LedgerAccess, query: LedgerQuery
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """See `LedgerReader.follow`."""
+    """Yield blocks and node heights as they are read. See `LedgerReader.follow`."""
     view = FabricView(network)
     groups = group_channels(view, access.clusters, query.channel)
     reached = {node.endpoint.service: node for node in await access.nodes(OPERATIONS) if node.target is not None}
     nodes = list_nodes(view, query.channel)
     heights = Heights(follows=query.follow)
-    far_nodes = [node for node in nodes if node.operations not in reached]
+    internal_nodes = [node for node in nodes if node.operations not in reached]
     streams: list[AsyncGenerator[NodeHeight | LedgerBlock]] = [
-        _GroupReader(view, access, query, group, heights, far_nodes, has_heights=bool(reached)).follow()
+        _GroupReader(view, access, query, group, heights, internal_nodes, has_heights=bool(reached)).follow()
         for group in groups
     ]
 
-    def ask_nodes() -> list[AsyncGenerator[NodeHeight | LedgerBlock]]:
+    def poll_nodes() -> list[AsyncGenerator[NodeHeight | LedgerBlock]]:
         return [follow_node(heights, n, access, reached[n.operations]) for n in nodes if n.operations in reached]
 
-    async with aclosing(join_streams(streams + ask_nodes())) as items:
+    async with aclosing(join_streams(streams + poll_nodes())) as items:
         async for item in items:
             yield item
-    # A busy channel has grown while the pod started. By their first answers, all other nodes would seem to lag.
-    async with aclosing(join_streams(ask_nodes())) as items:
+    # Query the nodes again: a busy channel grows while the pod starts, so their first responses would make them seem
+    # behind.
+    async with aclosing(join_streams(poll_nodes())) as items:
         async for item in items:
             yield item
 
@@ -102,8 +107,8 @@ async def follow(
 class _GroupReader:
     """Follows the channels of one group.
 
-    `nodes` are those whose metrics only pods of their cluster reach. `has_heights`: other nodes tell their height, so that a
-    refused pod is not the end.
+    `nodes` are the nodes whose metrics are only reachable from within their cluster. `has_heights` means that other
+    nodes report their heights directly, so reading can continue even if the pod is rejected.
     """
 
     def __init__(
@@ -124,14 +129,14 @@ class _GroupReader:
         self._has_heights = has_heights
         self._heights = heights
         self._nodes = {node.operations: node for node in nodes}
-        #: by their address in the cluster
+        #: keyed by in-cluster address
         self._peers = {f"{n.release}.{view.namespace(n.organization)}:7051": n for n in list_nodes(view) if not n.role}
         self._parts = BlockParts(names_by_msp(view.network))
-        #: the next block of each channel
+        #: the next block to read in each channel
         self._starts = dict.fromkeys(group.channels, -query.blocks)
 
     async def follow(self) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-        """Yield blocks, and changes at the nodes. Another pod continues where one has ended."""
+        """Yield blocks and height changes. When a pod exits, start another one where it left off."""
         while True:
             refusals: list[tuple[Organization, PodUnavailable]] = []
             for reader in self._group.readers:
@@ -151,7 +156,7 @@ class _GroupReader:
                     yield height
             if not self._query.follow:
                 return
-            await self._access.pause(_RETRY if all_refused else 1.0)
+            await self._access.pause(_RETRY_SECONDS if all_refused else 1.0)
 
     def _report_refusals(self, refusals: Sequence[tuple[Organization, PodUnavailable]]) -> Iterator[NodeHeight]:
         for reader, refusal in refusals:
@@ -195,7 +200,10 @@ class _GroupReader:
 async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
-    """See `LedgerReader.read`. The hash of a block is searched among the newest blocks of each channel."""
+    """Find a block or a transaction (see `LedgerReader.read`).
+
+    A search by block hash only covers the most recent blocks.
+    """
     view = FabricView(network)
     wanted = name.lower().removeprefix("0x")
     if not re.fullmatch(r"[0-9a-f]{1,64}", wanted):
@@ -216,9 +224,9 @@ async def read(
 
 
 async def _search_group(view: FabricView, access: LedgerAccess, group: ChannelGroup, name: str) -> AsyncGenerator[str]:
-    """The lines of the first pod that a cluster allows. Raises PodUnavailable."""
+    """Yield the output of the first search pod that a cluster accepts. Raise PodUnavailable if all are rejected."""
     for reader in group.readers:
-        command = find_command(view, reader, group.channels, name, seconds=_SEARCH)
+        command = find_command(view, reader, group.channels, name, seconds=_SEARCH_SECONDS)
         try:
             async with aclosing(access.lines(command)) as lines:
                 async for line in lines:
@@ -230,5 +238,5 @@ async def _search_group(view: FabricView, access: LedgerAccess, group: ChannelGr
 
 
 def names_by_msp(network: Network) -> dict[str, str]:
-    """The names of the organizations in the preset, by their MSP."""
+    """Return the names of the preset's organizations, keyed by MSP ID."""
     return {msp_id(organization): organization.name for organization in network.organizations}

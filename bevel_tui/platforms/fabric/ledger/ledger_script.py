@@ -1,11 +1,16 @@
-"""The script with which a pod reads blocks of Fabric channels, with the administrator's key and Fabric's own programs.
+"""Build the pod commands that read Fabric blocks, using the administrator's key and Fabric's own tools.
 
-`peer channel fetch N` waits until block N exists (fabric: internal/peer/common/deliverclient.go, BLOCK_UNTIL_READY). Without
-an orderer's address it asks a peer, whose blocks also have the results of the validation.
+`peer channel fetch N` waits until block N exists (fabric: internal/peer/common/deliverclient.go, BLOCK_UNTIL_READY).
+Without an orderer address it queries a peer, whose blocks also include the validation results.
 
-The pod prints JSON lines: ``{"channel", "node", "height"}`` at the beginning, summaries of blocks (`ledger_blocks`),
-``{"channel", "node", "problem"}`` while a peer does not answer, and ``{"node", "metrics"}`` with the metrics of nodes that
-only pods reach. If blocks arrive faster than the pod can read them, it leaves some out.
+The pod prints JSON lines:
+
+- ``{"channel", "node", "height"}`` at the start
+- block summaries (see `ledger_blocks`)
+- ``{"channel", "node", "problem"}`` while a peer is not responding
+- ``{"node", "metrics"}`` for nodes that are only reachable from within the cluster
+
+If blocks arrive faster than the pod can read them, it skips some.
 """
 
 from __future__ import annotations
@@ -21,11 +26,11 @@ from bevel_tui.records.restricted_job import JobVolume
 from bevel_tui.records.text.shell import read_script
 
 ROLE = "fabric-ledger"
-#: transactions in one line, which then has less than 16 KiB: container runtimes split longer ones
+#: keeps each line under 16 KiB, because container runtimes split longer lines
 _TRANSACTIONS_PER_LINE = 10
-#: failures of peers after which a channel is given up, if the user does not wait for new blocks
+#: how many peer failures it takes to give up on a channel, unless the user is following new blocks
 PEER_FAILURES = 4
-#: the newest blocks of each channel among which a hash is searched
+#: how many of each channel's latest blocks are searched for a hash
 SEARCHED = 100
 
 
@@ -39,11 +44,12 @@ def follow_command(
     follow: bool = True,
     metrics: Sequence[str] = (),
 ) -> PodCommand:
-    """Print blocks of these channels as they appear.
+    """Build the pod command that prints the blocks of the given channels as they appear.
 
-    `starts` has the first block of each channel by its name, or minus the number of newest blocks. `since` (ISO 8601, UTC,
-    without a zone) replaces negative numbers. `reader` is the organization whose administrator and peers are used.
-    `metrics` are the addresses of operations services that only pods of its cluster reach.
+    - `reader`: the organization whose administrator and peers are used.
+    - `starts`: the first block to read, by channel. A negative number -N means the latest N blocks.
+    - `since`: a UTC time in ISO 8601 without a zone, which overrides negative numbers in `starts`.
+    - `metrics`: the addresses of operations services that are only reachable from within the reader's cluster.
     """
     channels = " ".join(f"{name}={number}" for name, number in starts.items())
     environment = {
@@ -58,8 +64,10 @@ def follow_command(
 def find_command(
     view: FabricView, reader: Organization, channels: Sequence[str], name: str, *, seconds: int
 ) -> PodCommand:
-    """Print the block with this number or hash, or with the transaction of this id. For a hash it prints the newest blocks
-    until the pod is deleted."""
+    """Build the pod command that prints the block with a given number, hash or transaction ID.
+
+    For a hash, the pod prints the latest blocks until it is deleted.
+    """
     return _make_command(view, reader, "find_block.sh", {"CHANNELS": " ".join(channels)}, seconds, (name,))
 
 
@@ -72,7 +80,7 @@ def _make_command(
     arguments: Sequence[str] = (),
 ) -> PodCommand:
     namespace = view.namespace(reader)
-    # a pod whose Secret is missing would wait for it
+    # optional, because the pod would otherwise hang if the Secret is missing
     material = {"secret": {"secretName": "admin-msp", "items": list_admin_msp_items(), "optional": True}}
     return PodCommand(
         cluster=reader.cluster,

@@ -1,1 +1,1 @@
-"""Fabric in Bevel's network.yaml, for `import` and `export`."""
+"""Convert Fabric networks to and from Bevel's network.yaml, for `import` and `export`."""

@@ -1,4 +1,4 @@
-"""Fabric in network.yaml: reading, writing, the canonical form of channels, and contradictions between fields."""
+"""Register Fabric's network.yaml support: reading, writing, normalizing channels, and finding contradictory fields."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ from bevel_tui.platforms.fabric.settings import Channel, Fabric
 from bevel_tui.records.network import Network, PlatformSettings
 from bevel_tui.records.preset_problem import printable
 
-#: keys that only Fabric's files have
+#: keys that only appear in Fabric files
 _KEYS = frozenset({
     "channels", "chaincodes", "participants", "users", "fabric_console", "cli", "repository", "arguments",
     "external_chaincode", "image",
 })  # fmt: skip
 
 
-def _canonical_settings(network: Network) -> PlatformSettings:
-    """List the members of channels, and leave out the default channel."""
+def _normalize_settings(network: Network) -> PlatformSettings:
+    """Normalize the platform settings by listing each channel's members explicitly and omitting the default channel."""
     platform = network.platform
     if not isinstance(platform, Fabric):
         raise TypeError(platform.type)
@@ -39,24 +39,26 @@ def _canonical_settings(network: Network) -> PlatformSettings:
     )
     everyone = tuple(o.name for o in network.organizations if fabric_roles(o).peers)
     first_channel = explicit_channels[0].name
-    codes = tuple(
+    normalized_chaincodes = tuple(
         code.model_copy(update={"channel": None}) if code.channel == first_channel else code
         for code in chaincodes(network)
     )
     is_default = explicit_channels == (Channel(name=DEFAULT_CHANNEL, participants=everyone),)
-    return platform.model_copy(update={"channels": () if is_default else explicit_channels, "chaincodes": codes})
+    return platform.model_copy(
+        update={"channels": () if is_default else explicit_channels, "chaincodes": normalized_chaincodes}
+    )
 
 
-def _ports_of_addresses(reading: YamlReading) -> Iterator[Note]:
-    """Rule 2: Fabric's addresses need a port, which is 443 behind haproxy."""
+def _check_address_ports(reading: YamlReading) -> Iterator[Note]:
+    """Check that each address has a port, which must be 443 behind haproxy (rule 2)."""
     for node in walk_values(reading.network):
         if node.path[-1] not in ADDRESSES or not isinstance(node.data, str):
             continue
         host, colon, port = node.data.partition(":")
-        inside = host.endswith(("-net", ".local")) and host.count(".") <= 4
+        is_internal = host.endswith(("-net", ".local")) and host.count(".") <= 4
         if not colon:
             yield doubt_note(node, "has no port")
-        elif reading.gateway == "haproxy" and port != "443" and not inside:
+        elif reading.gateway == "haproxy" and port != "443" and not is_internal:
             yield doubt_note(node, f"has port {port}, but haproxy listens on port 443")
         elif reading.gateway == "none" and port not in ("7050", "7051"):
             yield doubt_note(
@@ -65,8 +67,10 @@ def _ports_of_addresses(reading: YamlReading) -> Iterator[Note]:
 
 
 def _find_unknown_names(reading: YamlReading) -> Iterator[Note]:
-    """Rule 3: references to organizations must name one of this file. (Unknown participants of a channel stop the
-    import.)"""
+    """Check that references to organizations name one that is defined in the file (rule 3).
+
+    Unknown channel participants are not reported here, because they abort the import.
+    """
     organization_names = {organization.text("name") for organization in reading.organizations}
     network = reading.network
     nodes = [item.get("org_name") for item in network.items("orderers")]
@@ -80,8 +84,8 @@ def _find_unknown_names(reading: YamlReading) -> Iterator[Note]:
             yield doubt_note(node, f"refers to organization {printable(str(node.data))}, which is not in this file")
 
 
-def _peer_names(reading: YamlReading) -> Iterator[Note]:
-    """Rule 4: peers must be called peer0, peer1 and so on, in this order."""
+def _check_peer_names(reading: YamlReading) -> Iterator[Note]:
+    """Check that the peers are named peer0, peer1 and so on, in that order (rule 4)."""
     for organization in reading.organizations:
         for i, peer in enumerate(organization.get("services").items("peers")):
             if peer.text("name") != f"peer{i}":
@@ -93,8 +97,8 @@ BEVEL_YAML = BevelYaml(
     network=bevel_yaml_write.write_network,
     organization=bevel_yaml_write.write_organization,
     own_images=IMAGES,
-    canonical=_canonical_settings,
-    contradictions=(_ports_of_addresses, _find_unknown_names, _peer_names),
+    canonical=_normalize_settings,
+    contradictions=(_check_address_ports, _find_unknown_names, _check_peer_names),
     ignored={
         ("peerstatus",): "a preset describes new networks",
         ("channel_status",): "a preset describes new networks",
@@ -115,8 +119,8 @@ BEVEL_YAML = BevelYaml(
         ("chaincodes", "tls"): "peers connect to chaincode servers without TLS, inside their namespace",
         ("consensus",): "orderers always use Raft",
         ("services", "ca"): "every organization has a CA",
-        ("configtx",): "disabled, as in every preset",
-        ("folder_path",): "disabled, as in every preset",
+        ("configtx",): "always disabled in presets",
+        ("folder_path",): "always disabled in presets",
         ("ca_data",): "certificates are read from the clusters",
     },
     keys=_KEYS,

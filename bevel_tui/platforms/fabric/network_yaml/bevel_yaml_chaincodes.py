@@ -1,4 +1,4 @@
-"""Chaincodes in network.yaml. Channels list them, and each peer that installs one describes it."""
+"""Import chaincodes from network.yaml, where channels list them and each peer that installs them defines them."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ _DIFFERS = "differs from the definition on the first peer that has this chaincod
 
 
 def read(reading: YamlReading, part: ImportedPlatform) -> None:
-    """Add the chaincodes that a preset can hold to `part`. Note the reason for leaving out others.
+    """Add the chaincodes that a preset can express to `part`, and note why any others are skipped.
 
-    Bevel's deployment installs no chaincode. Its users run further playbooks afterwards.
+    Bevel itself installs no chaincodes during deployment; its users run separate playbooks afterwards.
     """
     chaincodes, places = _read_descriptions(reading)
     valid_chaincodes: list[dict[str, object]] = []
@@ -35,13 +35,16 @@ def read(reading: YamlReading, part: ImportedPlatform) -> None:
 
 
 def _read_descriptions(reading: YamlReading) -> tuple[dict[str, dict[str, object]], dict[str, list[YamlValue]]]:
-    """By name: each chaincode as its first peer describes it, with all its organizations, and all its descriptions."""
+    """Return the chaincodes, and the YAML nodes that define them, both keyed by name.
+
+    Each chaincode has the settings from the first peer that defines it, and lists all organizations that have it.
+    """
     chaincodes: dict[str, dict[str, object]] = {}
     places: dict[str, list[YamlValue]] = {}
     owners: dict[str, list[str]] = {}
     for organization in reading.organizations:
         for peer in organization.get("services").items("peers"):
-            # `chaincode` with a single mapping is the key's older name
+            # older files use the key `chaincode` with a single mapping
             for node in (*peer.items("chaincodes"), *peer.get("chaincode").items_or_one()):
                 name = node.text("name").lower()
                 if name != node.text("name"):
@@ -86,7 +89,7 @@ def _read_repository(reading: YamlReading, source: YamlValue) -> dict[str, objec
 
 
 def _read_arguments(node: YamlValue) -> list[str] | None:
-    """``\"init\",\"a\"`` as a list of words. None for an empty text."""
+    """Parse ``\"init\",\"a\"`` into a list of strings. Return None if the text is empty or invalid."""
     text = node.data if isinstance(node.data, str) else ""
     if not text:
         return None
@@ -99,7 +102,7 @@ def _read_arguments(node: YamlValue) -> list[str] | None:
 
 
 def _find_channels(reading: YamlReading, name: str) -> dict[str, object]:
-    """The fields for the channels that list the chaincode. The first channel alone is the default."""
+    """Return a chaincode's `channel` or `channels` field, or nothing if it is only on the first (default) channel."""
     channels = {
         channel.text("channel_name").lower(): i
         for i, channel in enumerate(reading.network.items("channels"))
@@ -112,7 +115,7 @@ def _find_channels(reading: YamlReading, name: str) -> dict[str, object]:
 
 
 def _read_collections(reading: YamlReading, node: YamlValue) -> list[dict[str, object]]:
-    """The collections that Bevel's playbooks pass to Fabric. Raises ValueError with a sentence for users.
+    """Return the collections that Bevel's playbooks would pass to Fabric. Raise ValueError with a user-facing message.
 
     [roles/helm_component/templates/approve_chaincode_job.tpl]
     """
@@ -120,28 +123,28 @@ def _read_collections(reading: YamlReading, node: YamlValue) -> list[dict[str, o
     if not node.get("pdc").on("enabled"):
         if node.get("repository").text("collections_config"):
             raise ValueError(
-                "its private data collections are in its repository; name a copy of that file in pdc.collections_config"
+                "its private data collections are in its repository; set pdc.collections_config to a copy of that file"
             )
         return []
     text = reading.options.read_file(name) if name else None
     if text is None:
         raise ValueError(
-            f"the file with its private data collections cannot be read: {name or 'pdc.collections_config is missing'}"
+            f"its private data collections file cannot be read: {name or 'pdc.collections_config is missing'}"
         )
     try:
         collections = parse_collections(text)
     except ValueError as error:
-        raise ValueError(f"{name} does not describe private data collections: {error}") from None
+        raise ValueError(f"{name} is not a valid collections file: {error}") from None
     return [{**collection, "organizations": list(collection["organizations"])} for collection in collections]
 
 
 def _is_supported(
     reading: YamlReading, part: ImportedPlatform, chaincode: dict[str, object], nodes: list[YamlValue]
 ) -> bool:
-    """Whether a preset can hold the chaincode that `nodes` describe. Otherwise the reason is noted."""
+    """Return whether a preset can express the chaincode that `nodes` define, and add a note with the reason if not."""
     reason = "" if chaincode.get("external") is None else _find_version_problem(part)
     try:
-        # one peer's description is enough, because all organizations must approve the same collections
+        # one peer's definition is enough, because all organizations must approve the same collections
         for collections in [_read_collections(reading, node) for node in nodes]:
             if collections:
                 chaincode.setdefault("collections", collections)
@@ -156,7 +159,7 @@ def _is_supported(
             node.source.drop(node)
         nodes[0].note(
             "changed",
-            f"is not imported: {reason}. Correct the file and import it again, or add the chaincode to the preset later",
+            f"is not imported: {reason}. Fix the file and import it again, or add the chaincode to the preset later",
         )
     return not reason
 

@@ -1,4 +1,4 @@
-"""Read Fabric's orderers, peers, channels and users from network.yaml. `bevel_yaml_chaincodes` reads chaincodes."""
+"""Read Fabric's orderers, peers, channels and users from network.yaml. See `bevel_yaml_chaincodes` for chaincodes."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def read_platform(reading: YamlReading) -> ImportedPlatform:
 def _read_version(network: YamlValue, part: ImportedPlatform) -> None:
     version = network.text("version")
     node = network.get("version")
-    # the operator mode, which is refused, has versions of its own
+    # operator mode, which is not supported, has its own version numbers
     nearest = next((known for known in BEVEL_VERSIONS if known.rpartition(".")[0] == version.rpartition(".")[0]), None)
     if is_supported(version):
         part.platform["version"] = version
@@ -95,15 +95,15 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
 
 
 def _read_cli(organization: YamlValue, peers: list[YamlValue]) -> bool:
-    """Whether the organization gets a CLI. The organization or any of its peers can ask for one."""
-    askers = [node for node in (*peers, organization) if node.on("cli")]
-    if not askers:
+    """Return whether the organization gets a CLI, which can be enabled on the organization or on any of its peers."""
+    enabling_nodes = [node for node in (*peers, organization) if node.on("cli")]
+    if not enabling_nodes:
         return False
     if not peers:
         organization.get("cli").note("changed", "a CLI needs a peer, and this organization has none")
         return False
-    if askers[0] is not peers[-1]:
-        askers[0].get("cli").note("changed", "the CLI uses the last peer")
+    if enabling_nodes[0] is not peers[-1]:
+        enabling_nodes[0].get("cli").note("changed", "the CLI connects to the last peer")
     return True
 
 
@@ -119,7 +119,7 @@ def _read_user(node: YamlValue) -> dict[str, object]:
 
 def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue) -> dict[str, object]:
     name = node.text("channel_name")
-    for item in node.get("orderer").items_or_one():  # older files have one
+    for item in node.get("orderer").items_or_one():  # only older files have this key
         item.text("name")
     consortium = node.text("consortium")
     if consortium not in ("", CONSORTIUM):
@@ -138,7 +138,7 @@ def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue)
         _note_partial_join(part, item, participant)
     if len(creators) != 1:
         node.get("participants").note(
-            "doubt", f"a channel can have only one creator, but this channel has {len(creators)}"
+            "doubt", f"a channel must have exactly one creator, but this one has {len(creators)}"
         )
     channel: dict[str, object] = {"name": name.lower(), "participants": participants}
     if creators and creators[0] != participants[0]:
@@ -147,7 +147,7 @@ def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue)
 
 
 def _note_partial_join(part: ImportedPlatform, item: YamlValue, participant: str) -> None:
-    """Note a channel that only some peers of an organization join, because a preset lets all of them join."""
+    """Add a note if only some of an organization's peers join a channel, because in a preset they all do."""
     peers = item.items("peers")
     for peer in peers:
         peer.text("name")
@@ -161,6 +161,6 @@ def _note_partial_join(part: ImportedPlatform, item: YamlValue, participant: str
 
 
 def _has_default_channels(part: ImportedPlatform) -> bool:
-    """Whether the channels equal those of a preset without any."""
+    """Return whether the imported channels are the same as the default for a preset that lists none."""
     everyone = [name for name, roles in part.roles.items() if roles["peers"]]
     return list(part.platform["channels"]) == [{"name": DEFAULT_CHANNEL, "participants": everyone}]

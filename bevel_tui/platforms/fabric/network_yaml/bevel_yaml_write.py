@@ -1,4 +1,4 @@
-"""Write a Fabric network as network.yaml."""
+"""Export a Fabric network to Bevel's network.yaml."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from bevel_tui.records.preset_problem import YamlPath
 
 
 def write_network(writing: YamlWriting) -> dict[str, object]:
-    """Write `version`, `consensus`, `orderers` and `channels`."""
+    """Return the network-level fields: `version`, `consensus`, `orderers` and `channels`."""
     network = writing.network
     platform = network.platform
     if not isinstance(platform, Fabric):
@@ -60,10 +60,10 @@ def _note_lost_settings(writing: YamlWriting, platform: Fabric) -> None:
         if channel.batch is not None:
             writing.lose(("platform", "channels", i, "batch"), "network.yaml has no batch settings")
         if channel.participants and channel.creator not in (None, *channel.participants):
-            writing.lose(("platform", "channels", i, "creator"), "is no participant")
+            writing.lose(("platform", "channels", i, "creator"), "is not a participant")
     if has_makers_nodes(writing.network):
         version = chart_version(writing.network)
-        writing.lose(("platform", "version"), f"Bevel has no images for it; the file uses {version}")
+        writing.lose(("platform", "version"), f"Bevel has no images for this version; the file uses {version}")
     if platform.state_database != "couchdb":
         writing.lose(("platform", "state_database"), "Bevel's peers always use CouchDB")
 
@@ -73,7 +73,7 @@ def _list_orderers(network: Network, organization: Organization) -> list[str]:
 
 
 def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
-    """Write an organization's subject, users, CA, orderers and peers."""
+    """Return an organization's fields: its subject, users, CA, orderers and peers."""
     organization = writing.network.organizations[index]
     roles = fabric_roles(organization)
     _note_long_name(writing, ("organizations", index, "name"), organization.name, 12)
@@ -146,13 +146,16 @@ def _write_user(user: FabricUser) -> dict[str, object]:
 
 
 def _note_long_name(writing: YamlWriting, path: YamlPath, name: str, limit: int) -> None:
-    """The file keeps the name, because a ledger cannot rename anything. [platforms/network-schema.json]"""
+    """Warn about a name that is too long for Bevel's schema. [platforms/network-schema.json]
+
+    The name is exported unchanged, because nothing can be renamed on a ledger.
+    """
     if len(name) > limit:
-        writing.add_note(path, f"Bevel's schema allows only {limit} characters, so its playbooks refuse {name}")
+        writing.add_note(path, f"Bevel's schema allows only {limit} characters, so its playbooks reject {name}")
 
 
 def _public_address(writing: YamlWriting, organization: Organization, release: str, port: int) -> str:
-    """The public address of an orderer or peer."""
+    """Return the public address of an orderer or peer."""
     namespace = namespace_of(writing.network, organization)
     if writing.network.gateway.type == "none":
         return f"{release}.{namespace}:{port}"
@@ -183,7 +186,7 @@ def _write_participant(writing: YamlWriting, name: str, channel: Channel) -> dic
 
 
 def _select_chaincodes(writing: YamlWriting) -> list[Chaincode]:
-    """Write the chaincodes that a network.yaml can hold. Others are recorded as lost, and so are details of some."""
+    """Return the chaincodes that network.yaml can express, and record the chaincodes and settings that are lost."""
     supported_chaincodes = []
     network = writing.network
     order = [o.name for o in network.organizations]
@@ -200,11 +203,11 @@ def _select_chaincodes(writing: YamlWriting) -> list[Chaincode]:
         if not re.fullmatch("[0-9]{1,5}", chaincode.version):
             writing.lose((*path, "version"), "Bevel's schema only allows integers; the file uses 1")
         if list(chaincode.organizations) != sorted(chaincode.organizations, key=order.index):
-            reason = "follow the order in the file, and the first organization commits the chaincode"
+            reason = "the file's order is used instead, and its first organization commits the chaincode"
             writing.lose((*path, "organizations"), reason)
         if chaincode.external and (chaincode.lang, chaincode.main_directory) != ("golang", "cmd"):
-            writing.lose((*path, "lang"), "a server has none")
-            writing.lose((*path, "main_directory"), "a server has none")
+            writing.lose((*path, "lang"), "does not apply to a server")
+            writing.lose((*path, "main_directory"), "does not apply to a server")
         supported_chaincodes.append(chaincode)
     return supported_chaincodes
 

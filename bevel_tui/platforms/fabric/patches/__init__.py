@@ -1,1 +1,1 @@
-"""The patches of Bevel's charts for Fabric, by chart. `platforms.patch_catalogue` finds them."""
+"""Patches for Bevel's Fabric charts, grouped by chart. They are discovered by `platforms.patch_catalogue`."""

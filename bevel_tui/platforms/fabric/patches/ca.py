@@ -1,4 +1,4 @@
-"""Patches of fabric-ca-server."""
+"""Patches for the fabric-ca-server chart."""
 
 from __future__ import annotations
 
@@ -53,26 +53,26 @@ data:
 
 @define_patch(patch_names.UTF8_SUBJECT, "fabric-ca-server")
 def utf8_subject(tree: Tree) -> Tree:
-    """Let openssl read the CA's subject as UTF-8, so that company names keep their letters.
+    """Make openssl read the CA's subject as UTF-8, so that non-ASCII company names are not garbled.
 
     [fabric-ca-server/templates/statefulset.yaml]
     """
     return replace_in_templates(
-        tree, r'-subj (?="\$\{CA_SUBJECT\}")', "-utf8 -subj ", what="the request for the CA's certificate"
+        tree, r'-subj (?="\$\{CA_SUBJECT\}")', "-utf8 -subj ", what="the CA's certificate request"
     )
 
 
 @define_patch(patch_names.CA_PASSWORDS, "fabric-ca-server", after=(patch_names.STOP_SIGNAL,))
 def set_ca_passwords(tree: Tree) -> Tree:
-    """Let the CA take its passwords from Secrets whenever it starts, and keep them out of its log.
+    """Make the CA read its passwords from Secrets on every start, and keep them out of its log.
 
-    The server logs its settings with the first administrator's password, so a silent ``init`` gets that password.
-    [fabric-ca-server/templates/statefulset.yaml]
+    The server logs its settings, including the bootstrap administrator's password, so that password is only passed to a
+    separate ``init`` command whose output is discarded. [fabric-ca-server/templates/statefulset.yaml]
     """
     patched = replace_all(
         tree,
         (
-            "the start of the CA",
+            "the CA's start command",
             r"sleep 1 && exec fabric-ca-server start -b (.*) -d$",
             r'FABRIC_CA_SERVER_BOOT="\1" fabric-ca-server init >/dev/null 2>&1; exec fabric-ca-server start',
             1,

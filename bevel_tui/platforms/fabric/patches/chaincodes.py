@@ -1,4 +1,4 @@
-"""Patches of the charts that install, approve, commit, call and serve a chaincode."""
+"""Patches for the charts that install, approve, commit, invoke and serve a chaincode."""
 
 from __future__ import annotations
 
@@ -17,19 +17,18 @@ _VOLUME = r"^( +)- name: {name}\n\1  emptyDir:\n\1    medium: Memory\n"
 
 @define_patch(patch_names.CHAINCODE_MATERIAL, *CHAINCODE_JOBS)
 def chaincode_material(tree: Tree) -> Tree:
-    """Fill the volume of certificates from ``global.material`` (sources of a projected volume), without init
-    containers.
+    """Replace the init containers with a projected certificates volume, whose sources come from ``global.material``.
 
-    The chaincode charts have version 1.0.0. Their init containers do nothing without Vault. With Vault, they read
-    paths and keys that no chart of v1.3.0 writes (``users/admin/msp`` instead of ``users/admin-msp``; ``orderer/tls``
-    instead of a ConfigMap). Secrets and ConfigMaps of the namespace contain the same material.
+    The chaincode charts are still at version 1.0.0. Without Vault, their init containers do nothing. With Vault, they
+    read paths and keys that no v1.3.0 chart writes (``users/admin/msp`` instead of ``users/admin-msp``, and
+    ``orderer/tls`` instead of a ConfigMap). The same material is available in the namespace's Secrets and ConfigMaps.
     [fabric-chaincode-*/templates, fabric-external-chaincode-install/templates]
     """
     patched = replace_in_templates(
         tree,
         _VOLUME.format(name="certificates"),
         r"\1- name: certificates\n\1  projected:\n\1    sources: {{ toJson .Values.global.material }}\n",
-        what="the volume certificates",
+        what="the certificates volume",
     )
     container_count = 0
     for path, text in templates(patched).items():
@@ -38,37 +37,41 @@ def chaincode_material(tree: Tree) -> Tree:
             patched[path] = patched_text.encode()
             container_count += count
     if container_count != 1:
-        raise UnexpectedError(f"init containers in {container_count} of its templates, not in one")
+        raise UnexpectedError(f"{container_count} of its templates have init containers, expected 1")
     return patched
 
 
 @define_patch(patch_names.NO_JOB_TOKEN, *CHAINCODE_JOBS)
 def remove_job_token(tree: Tree) -> Tree:
-    """Take the token from a chaincode's Job, which calls no API after `chaincode_material`. It may build the user's source code.
+    """Remove the service account token from a chaincode Job, since the Job may build the user's source code.
 
-    [fabric-chaincode-*/templates, fabric-external-chaincode-install/templates]
+    With `chaincode_material`, the Job no longer calls any API. [fabric-chaincode-*/templates,
+    fabric-external-chaincode-install/templates]
     """
     return replace_in_templates(
-        tree, r"^( +)serviceAccountName: .*\n", r"\g<0>\1automountServiceAccountToken: false\n", what="a Job's account"
+        tree,
+        r"^( +)serviceAccountName: .*\n",
+        r"\g<0>\1automountServiceAccountToken: false\n",
+        what="a Job's service account",
     )
 
 
 @define_patch(patch_names.CHAINCODE_PACKAGE, "fabric-external-chaincode-install")
 def chaincode_package(tree: Tree) -> Tree:
-    """Mount the package of an external chaincode from a ConfigMap with ``global.package`` (base64).
+    """Mount an external chaincode's package from a ConfigMap that holds ``global.package`` (base64).
 
-    The chart reads it from Vault, where Bevel's playbook stores it from a folder.
+    The unpatched chart reads the package from Vault, where Bevel's playbook uploads it from a folder.
     [fabric-external-chaincode-install/templates/install_external_chaincode.yaml]
     """
     patched = replace_in_templates(
         tree,
         _VOLUME.format(name="chaincodepackage"),
         r"\1- name: chaincodepackage\n\1  configMap:\n\1    name: {{ .Release.Name }}-package\n",
-        what="the volume chaincodepackage",
+        what="the chaincodepackage volume",
     )
     path = "templates/package.yaml"
     if path in patched:
-        raise UnexpectedError(f"there is a {path} already")
+        raise UnexpectedError(f"{path} already exists")
     patched[path] = b"""apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -82,17 +85,17 @@ binaryData:
 
 @define_patch(patch_names.SOURCE_PACKAGE, "fabric-chaincode-install")
 def package_source_only(tree: Tree) -> Tree:
-    """Let the Job package a chaincode's source without downloading `dep`, Java and Gradle. The peer builds Java chaincodes itself.
+    """Make the Job package a chaincode's source without downloading `dep`, Java or Gradle.
 
-    [fabric-chaincode-install/templates/install_chaincode.yaml]
+    The peer builds Java chaincodes itself. [fabric-chaincode-install/templates/install_chaincode.yaml]
     """
     return replace_all(
         tree,
-        ("the download of dep", r" && curl https://\S+/install\.sh \| sh", "", 1),
-        ("a call of dep", r" && dep ensure", "", 2),
-        ("a key for SSH, which the clone does not use", r"^ +ssh-keyscan .*\n", "", 1),
+        ("the dep download", r" && curl https://\S+/install\.sh \| sh", "", 1),
+        ("a dep command", r" && dep ensure", "", 2),
+        ("the unused ssh-keyscan command", r"^ +ssh-keyscan .*\n", "", 1),
         (
-            "the build with Gradle",
+            "the Gradle build",
             r'^( +)packages_to_install="openjdk8"\n(?:.*\n)+? +CC_SRC_PATH=\S+/build/install/.*\n',
             r'\1CC_SRC_PATH="$GOPATH/src/github.com/chaincode"\n',
             1,
@@ -104,14 +107,15 @@ def package_source_only(tree: Tree) -> Tree:
     patch_names.KEPT_APPROVAL,
     "fabric-chaincode-approve",
     revision=2,
-    reason="An organization that has just joined can approve before its peer has the channel's blocks, which fails.",
+    reason="The approval of a newly joined organization fails if its peer does not have the channel's blocks yet.",
 )
 def kept_approval(tree: Tree) -> Tree:
-    """Do not repeat an approval that the channel has.
+    """Skip the approval if the channel already has it.
 
-    The content of an approval is private data of the organization's peers, and the channel has only its hash. The script
-    asks for the content. If the organization lost its only peer, it approves again, which Fabric refuses: "private data
-    matching public hash version is not available". [fabric-chaincode-approve/templates/approve_chaincode.yaml]
+    An approval's content is private data on the organization's peers, and the channel only stores its hash. The
+    unpatched script queries the content, so an organization that has lost its only peer approves again, which Fabric
+    rejects with "private data matching public hash version is not available".
+    [fabric-chaincode-approve/templates/approve_chaincode.yaml]
     """
 
     lines = patched_scripts.read_approval_check().replace("\\", r"\\").splitlines()
@@ -119,20 +123,20 @@ def kept_approval(tree: Tree) -> Tree:
         tree,
         r"^( +)## Checking approved chaincode\n",
         "".join(rf"\1{line}\n" for line in lines) + r"\g<0>",
-        what="a query for an approval",
+        what="the approval query",
     )
 
 
 @define_patch(patch_names.APPROVED_COLLECTIONS, "fabric-chaincode-approve", after=(patch_names.KEPT_APPROVAL,))
 def check_approved_collections(tree: Tree) -> Tree:
-    """Include the collections when `kept_approval` asks whether the channel has this approval."""
+    """Include the collections when checking whether the channel already has the approval."""
     if not any(COLLECTIONS_FILE in text for text in templates(tree).values()):
-        raise UnexpectedError(f"no {COLLECTIONS_FILE} in its templates")
+        raise UnexpectedError(f"its templates do not mention {COLLECTIONS_FILE}")
     return replace_in_templates(
         tree,
         r'^ +READINESS="peer lifecycle chaincode checkcommitreadiness',
         rf"\g<0> --collections-config {COLLECTIONS_FILE}",
-        what="a query for the approvals",
+        what="the commit readiness query",
     )
 
 
@@ -143,9 +147,10 @@ def check_approved_collections(tree: Tree) -> Tree:
     after=(patch_names.KEPT_APPROVAL,),
 )
 def take_sequence_from_ledger(tree: Tree) -> Tree:
-    """Let the Jobs count the sequence. A number from this machine would be wrong after a run that failed before its commit.
+    """Make the Jobs derive the sequence number from the ledger.
 
-    The lines of `kept_approval` first wait until the peer has all blocks.
+    A locally counted number would be wrong after a run that failed before the commit. The approval check that runs
+    first waits until the peer has all blocks.
     [fabric-chaincode-approve/templates/approve_chaincode.yaml, fabric-chaincode-commit/templates/commit_chaincode.yaml]
     """
     lines = "".join(r"\1" + line.replace("\\", r"\\") + r"\n" for line in read_sequence_lines())
@@ -155,12 +160,14 @@ def take_sequence_from_ledger(tree: Tree) -> Tree:
 
 @define_patch(patch_names.CHANNEL_JOB, "fabric-chaincode-approve", "fabric-chaincode-commit", "fabric-chaincode-invoke")
 def name_job_after_channel(tree: Tree) -> Tree:
-    """Put the channel into the name of the Job, so that a chaincode can have one for each channel. [fabric-chaincode-*/templates]"""
+    """Add the channel to the Job's name, so that a chaincode can have one Job per channel.
+    [fabric-chaincode-*/templates]
+    """
     return replace_in_templates(
         tree,
         r"^(  name: (?:approve|commit|invoke)cc-)(?:\{\{ \$\.Values\.peer\.name \}\}-)?",
         r"\1{{ $.Values.channel.name }}--",
-        what="the name of a chaincode's Job",
+        what="the chaincode Job's name",
     )
 
 
@@ -172,28 +179,31 @@ def name_job_after_channel(tree: Tree) -> Tree:
     after=(patch_names.CHANNEL_JOB,),
 )
 def name_job_after_abbreviation(tree: Tree) -> Tree:
-    """Use the value ``channel.abbreviation`` in the name of the Job, which must fit into a label."""
+    """Use ``channel.abbreviation`` in the Job's name, so that the name fits in a label."""
     return replace_in_templates(
-        tree, r"^(  name: .*\.channel\.)name( \}\}--)", r"\1abbreviation\2", what="a channel in the name of a Job"
+        tree, r"^(  name: .*\.channel\.)name( \}\}--)", r"\1abbreviation\2", what="the channel in the Job's name"
     )
 
 
 @define_patch(patch_names.INIT_ONCE, "fabric-chaincode-invoke")
 def init_once(tree: Tree) -> Tree:
-    """Accept a first call of a chaincode that the ledger contains already: the network was removed without its data,
-    or the Job was killed after its call. [fabric-chaincode-invoke/templates/invoke_chaincode.yaml]"""
+    """Treat a chaincode that is already initialized as success.
+
+    This happens if the network was removed but its data was retained, or if the Job was killed after making its call.
+    [fabric-chaincode-invoke/templates/invoke_chaincode.yaml]
+    """
     return replace_in_templates(
         tree,
         r"^( +)eval \$\{INVOKE_CMD\}$",
         rf"""\1SAID=$(eval ${{INVOKE_CMD}} 2>&1); CODE=$?; printf '%s\\n' "${{SAID}}"\n\1{INIT_ONCE_LINE}""",
-        what="a call of a chaincode",
+        what="the chaincode invocation",
         times=2,
     )
 
 
 @define_patch(patch_names.SERVER_ID, "fabric-external-chaincode")
 def pass_server_id(tree: Tree) -> Tree:
-    """Also pass the package's id in the variable that the contract APIs for Go and Java read.
+    """Also pass the package ID in CORE_CHAINCODE_ID_NAME, which the Go and Java contract APIs read.
 
     [fabric-external-chaincode/templates/deployment.yaml]
     """
@@ -201,13 +211,13 @@ def pass_server_id(tree: Tree) -> Tree:
         tree,
         r"^( +)- name: CHAINCODE_ID\n(.*\n)",
         r"\g<0>\1- name: CORE_CHAINCODE_ID_NAME\n\2",
-        what="the id of a chaincode server",
+        what="the chaincode server's ID",
     )
 
 
 @define_patch(patch_names.SERVER_MSP, "fabric-external-chaincode")
 def pass_peer_msp(tree: Tree) -> Tree:
-    """Pass the MSP id of the server's peers, as a peer does to a chaincode that it starts. ``shim.GetMSPID`` reads it.
+    """Pass the peers' MSP ID to the server for ``shim.GetMSPID``, as a peer does when it launches a chaincode itself.
 
     [fabric-external-chaincode/templates/deployment.yaml]
     """
@@ -215,13 +225,13 @@ def pass_peer_msp(tree: Tree) -> Tree:
         tree,
         r"^( +)- name: CHAINCODE_SERVER_ADDRESS\n",
         r"\1- name: CORE_PEER_LOCALMSPID\n\1  value: {{ quote $.Values.chaincode.localMspId }}\n\g<0>",
-        what="the address of a chaincode server",
+        what="the chaincode server's address",
     )
 
 
 @define_patch(patch_names.SERVER_READINESS, "fabric-external-chaincode")
 def probe_server(tree: Tree) -> Tree:
-    """Let a server be ready only when it listens, so that code that does not start leaves the previous pod running.
+    """Add a readiness probe to the server, so that the previous pod keeps running if the new code fails to start.
 
     [fabric-external-chaincode/templates/deployment.yaml]
     """
@@ -229,5 +239,5 @@ def probe_server(tree: Tree) -> Tree:
         tree,
         r"^( +)ports:\n +- containerPort: 9999\n",
         rf"\1readinessProbe: {json.dumps(SERVER_PROBE)}\n\g<0>",
-        what="the port of a chaincode server",
+        what="the chaincode server's port",
     )

@@ -1,4 +1,4 @@
-"""Patches of the charts that create a genesis, create a channel and join it."""
+"""Patches for the charts that generate the genesis block, create a channel, and join it."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_all, re
 from bevel_tui.records.patches import define_patch
 
 _SCRIPT = re.compile(r"^( +)args:\n\1- \|-\n", re.MULTILINE)
-_ASKS_PEER = re.compile(r"^ +peer (?:channel join|lifecycle chaincode|chaincode invoke)|_CMD=\"peer ", re.MULTILINE)
+_PEER_COMMAND = re.compile(r"^ +peer (?:channel join|lifecycle chaincode|chaincode invoke)|_CMD=\"peer ", re.MULTILINE)
 _ANCHOR_JOB = re.compile(
     r"^(?P<condition>\{\{- if .*\n)(?s:.*)^ {6}containers:\n(?P<container> {6}- name: anchorpeer\n(?s:.*))",
     re.MULTILINE,
@@ -20,42 +20,42 @@ _ENDS_WITH_CONTAINERS = re.compile(r"\n {6}containers:(?:\n(?: {6}[- ].*| *))+\Z
 
 @define_patch(patch_names.FOREIGN_ORDERERS, "fabric-genesis")
 def foreign_orderers(tree: Tree) -> Tree:
-    """Create the directory for the certificate of another organization's orderer before it is written.
+    """Create the directory for another organization's orderer certificate before writing to it.
 
-    The script does so only for orderers of its own organization. [fabric-genesis/templates/job.yaml]
+    The unpatched script only does this for its own organization's orderers. [fabric-genesis/templates/job.yaml]
     """
     folder = r"\$\{OUTPUT_PATH_PEER\}/\{\{ \$org\.name \}\}/orderers/\{\{ \$orderer\.name \}\}/tls"
     return replace_in_templates(
         tree,
         rf'^( +)(echo "\$CONFIG_FILE" \| base64 -d > )({folder})(/server\.crt)\n',
         r"\1mkdir -p \3\n\1\2\3\4\n",
-        what="a certificate written for an orderer",
+        what="the command that writes an orderer's certificate",
     )
 
 
 @define_patch(patch_names.MSP_IDS, "fabric-genesis")
 def use_stated_ids(tree: Tree) -> Tree:
-    """Take MSP ids from the value ``mspIds``. The chart appends ``MSP`` to each organization's name.
+    """Take MSP IDs from the ``mspIds`` value, instead of always appending ``MSP`` to the organization's name.
 
     [fabric-genesis/files/configtx_2_2.tpl, configtx_2_5.tpl; templates/job.yaml]
     """
     stated = rb'{{ get $.Values.mspIds \1 | default (print \1 "MSP") }}'
     patched = dict(tree)
     for path in ("files/configtx_2_2.tpl", "files/configtx_2_5.tpl", "templates/job.yaml"):
-        # without quotes, YAML reads an id such as NO as a boolean
+        # without quotes, YAML would read an ID such as NO as a boolean
         quoted = re.sub(rb"(?m)(?<=: )\{\{ \$org\.name \}\}MSP$", rb'"\g<0>"', tree.get(path, b""))
         patched[path], count = re.subn(rb"\{\{ (\$org\.name|\$participant)(?: \| lower)? \}\}MSP\b", stated, quoted)
         if not count:
-            raise UnexpectedError(f"no MSP id in {path}")
+            raise UnexpectedError(f"{path} does not contain an MSP ID")
     return patched
 
 
 @define_patch(patch_names.EVERY_ORDERER, "fabric-osnadmin-channel-create")
 def every_orderer(tree: Tree) -> Tree:
-    """Let the Job that creates a channel wait for each orderer, and fail if one is not in the channel afterwards.
+    """Make the channel creation Job wait for each orderer, and fail if any of them has not joined afterwards.
 
-    The script prints the error of an orderer that does not answer, continues with the next one and succeeds. Nothing
-    would ever put this orderer into the channel.
+    If an orderer does not respond, the unpatched script prints the error, moves on and still succeeds, so that orderer
+    never joins the channel.
     [fabric-osnadmin-channel-create/templates/osn_create_channel.yaml]
     """
     waiting = patched_scripts.ORDERER_WAIT_LINE.replace("\\", r"\\")
@@ -65,16 +65,16 @@ def every_orderer(tree: Tree) -> Tree:
     return replace_all(
         tree,
         ("a query for an orderer's channels", r"^( +)CHANNEL_LIST_QUERY_RESPONSE=.*\n", rf"\1{waiting}\n\g<0>", 1),
-        ("the end of a channel's script", script_end, rf"\1\2\1{checking}\n\3\4  {ending}\n\4\5", 1),
+        ("the end of the channel creation script", script_end, rf"\1\2\1{checking}\n\3\4  {ending}\n\4\5", 1),
     )
 
 
 @define_patch(patch_names.PEER_WAIT, "fabric-channel-join", *CHAINCODE_JOBS)
 def peer_wait(tree: Tree) -> Tree:
-    """Let Jobs wait up to two minutes for their peer. The scripts try once and fail.
+    """Make Jobs wait up to two minutes for their peer, instead of failing on the first attempt.
 
-    The peer's pod has no readiness probe, so it is ready before the peer listens. Its Service is headless: after a
-    restart, its name can be unknown for 30 s, because the cluster's DNS caches the missing name.
+    The peer's pod has no readiness probe, so it becomes ready before the peer is listening. Also, its Service is
+    headless, so its name may not resolve for 30 s after a restart, because cluster DNS caches the negative response.
     [fabric-channel-join/templates/join_channel.yaml; fabric-chaincode-*/templates,
     fabric-external-chaincode-install/templates]
     """
@@ -82,28 +82,28 @@ def peer_wait(tree: Tree) -> Tree:
     script_count = 0
     for path, text in templates(tree).items():
         head, mark, containers = text.partition("\n      containers:\n")
-        if not mark or not _ASKS_PEER.search(containers):
+        if not mark or not _PEER_COMMAND.search(containers):
             continue
         patched_containers, count = _SCRIPT.subn(rf"\g<0>\1  {PEER_WAIT_LINE}\n", containers)
         patched[path] = (head + mark + patched_containers).encode()
-        script_count = script_count + count
+        script_count += count
     if script_count != 1:
-        raise UnexpectedError(f"{script_count} scripts that query a peer in its templates")
+        raise UnexpectedError(f"its templates have {script_count} scripts that query a peer, expected 1")
     return patched
 
 
 @define_patch(patch_names.ONE_JOIN_JOB, "fabric-channel-join", after=(patch_names.PEER_WAIT,))
 def one_join_job(tree: Tree) -> Tree:
-    """Set the anchor peer in a second container of the Job that joins the channel.
+    """Set the anchor peer in a second container of the channel join Job, instead of in a separate Job.
 
-    Helm runs the two hooks one after the other, although neither needs the other. For Fabric 2.5 only, whose container
-    needs no further volume. [fabric-channel-join/templates/join_channel.yaml, anchorpeer.yaml]
+    Helm would run the two hooks one after the other, although they are independent. The patch is only for Fabric 2.5,
+    where the container needs no extra volume. [fabric-channel-join/templates/join_channel.yaml, anchorpeer.yaml]
     """
     join_path = "templates/join_channel.yaml"
     anchor_path = "templates/anchorpeer.yaml"
     join_job = tree.get(join_path, b"").decode().rstrip()
     anchor_job = _ANCHOR_JOB.search(tree.get(anchor_path, b"").decode())
     if anchor_job is None or not _ENDS_WITH_CONTAINERS.search(join_job):
-        raise UnexpectedError("no Jobs that join a channel and set an anchor peer in its templates")
+        raise UnexpectedError("its templates do not contain the channel join and anchor peer Jobs")
     patched = {path: content for path, content in tree.items() if path != anchor_path}
     return {**patched, join_path: f"{join_job}\n{anchor_job['condition']}{anchor_job['container']}".encode()}

@@ -1,4 +1,4 @@
-"""Patches of fabric-operations-console."""
+"""Patches for the fabric-operations-console chart."""
 
 from __future__ import annotations
 
@@ -15,9 +15,10 @@ from bevel_tui.records.patches import define_patch
 
 @define_patch(CLOSED_CONSOLE, "fabric-operations-console")
 def close_console(tree: Tree) -> Tree:
-    """Replace the password ``password`` of the console and of its database, which only the console's pod can then reach.
+    """Replace the default passwords of the console and its database, and restrict the database to the console's pod.
 
-    The console copies its first default password into its database. The empty setting deletes that copy.
+    Both default to ``password``. The console copies its initial password into the database, and the null setting
+    deletes that copy.
     [fabric-operations-console/templates; hyperledger-labs/fabric-operations-console: packages/athena/libs/settings.js]
     """
     start = f"{BIND_COUCHDB_LOCALLY}; exec tini -- /docker-entrypoint.sh /opt/couchdb/bin/couchdb"
@@ -30,6 +31,6 @@ def close_console(tree: Tree) -> Tree:
             rf"\g<0>\1command:\n\1- sh\n\1- -c\n\1- {start}\n",
             1,
         ),
-        ("the login to CouchDB", r"admin:password@.*:5984", f"admin:$({COUCHDB_VARIABLE})@127.0.0.1:5984", 1),
-        ("the first password", r"default_user_password_initial: password", "default_user_password: null", 1),
+        ("the CouchDB credentials", r"admin:password@.*:5984", f"admin:$({COUCHDB_VARIABLE})@127.0.0.1:5984", 1),
+        ("the initial password", r"default_user_password_initial: password", "default_user_password: null", 1),
     )

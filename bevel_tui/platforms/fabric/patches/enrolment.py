@@ -1,4 +1,7 @@
-"""Patches of fabric-catools, the subchart that enrols orderers and peers. Two also fit the Job of the genesis."""
+"""Patches for fabric-catools, the subchart that enrols orderers and peers.
+
+Two of them also apply to the genesis Job.
+"""
 
 from __future__ import annotations
 
@@ -23,25 +26,25 @@ from bevel_tui.records.text.shell import read_script
 
 @define_patch(PROXY_NAME, "fabric-orderernode", "fabric-peernode")
 def proxy_name(tree: Tree) -> Tree:
-    """Add the host of a node's gRPC-Web port, ``<node>-proxy``, to the node's certificate.
+    """Add a node's gRPC-Web hostname, ``<node>-proxy``, to its certificate, so that browsers accept it.
 
-    Browsers refuse the certificate otherwise. [fabric-catools/templates/configmap.yaml]
+    [fabric-catools/templates/configmap.yaml]
     """
     return replace_in_templates(
         tree,
         r'^( +CSR_HOSTS="\$\{CSR_HOSTS\},)(\$\{(?:ORDERER|PEER)_NAME\})(\.\$\{i\})"$',
         r'\1\2\3,\2-proxy\3"',
-        what="names of a node's certificate",
+        what="the hostnames in a node's certificate",
         times=3,
     )
 
 
 @define_patch(ENROLMENT_PASSWORDS, "fabric-orderernode", "fabric-peernode")
 def enrol_with_passwords(tree: Tree) -> Tree:
-    """Let the enrolment scripts use passwords from variables instead of ``<name>-pw``, and print none.
+    """Make the enrolment scripts read passwords from variables instead of using ``<name>-pw``, and never print them.
 
-    A repeated Job also leaves existing users alone. The script would give them the type ``user``, which no channel
-    accepts, and request certificates that it never stores. [fabric-catools/templates/configmap.yaml]
+    A rerun of the Job also leaves existing users alone. The unpatched script would change their type to ``user``, which
+    no channel accepts, and request certificates that it never stores. [fabric-catools/templates/configmap.yaml]
     """
     functions = indent(read_script(exposure.__file__, "enrolment_client.sh"), "    ").replace("\\", r"\\")
     return replace_all(
@@ -65,27 +68,30 @@ def enrol_with_passwords(tree: Tree) -> Tree:
 
 @define_patch(OWN_PROGRAMS, "fabric-orderernode", "fabric-peernode", "fabric-genesis")
 def own_programs(tree: Tree) -> Tree:
-    """Let the enrolment and genesis Jobs install jq, curl and kubectl only if their image lacks one of them.
+    """Make the enrolment and genesis Jobs install jq, curl and kubectl only if one of them is missing from the image.
 
-    Each Job downloads them from public hosts, which takes seconds, and longer in a cluster without a way there. It also
-    takes kubectl for amd64 on every node. [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
+    Otherwise, every Job downloads them from public hosts, which takes seconds, or longer in a cluster without internet
+    access. The unpatched Jobs also download the amd64 kubectl regardless of the machine's architecture.
+    [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
     """
     architecture = "$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')"
+    tree = replace_in_templates(tree, r"(?<=/bin/linux/)amd64(?=/kubectl;)", architecture, what="the kubectl download")
     return replace_in_templates(
-        replace_in_templates(tree, r"(?<=/bin/linux/)amd64(?=/kubectl;)", architecture, what="a download of kubectl"),
+        tree,
         r"^( +)(?:apt-get update --allow-releaseinfo-change\n +)?packages_to_install=.*\n +install_packages .*\n"
         r" +# Download kubectl binary\n +curl -LO .*\n +chmod u\+x kubectl .*\n",
         r"\1if ! { command -v jq && command -v curl && command -v kubectl; } >/dev/null; then\n\g<0>\1fi\n",
-        what="programs installed by a Job",
+        what="the Job's package installation",
     )
 
 
 @define_patch(VAULT_CA, "fabric-orderernode", "fabric-peernode", "fabric-genesis")
 def vault_ca(tree: Tree) -> Tree:
-    """Let the enrolment and genesis Jobs trust Vault's own CA, ``global.vault.tls``.
+    """Make the enrolment and genesis Jobs trust Vault's private CA, ``global.vault.tls``.
 
-    All other pods of Fabric mount it over the public CAs, but curl in these two refuses Vault. With Bevel's images, they
-    need the public CAs for their downloads first. [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
+    All other Fabric pods mount that CA over the public ones, but these two Jobs don't, so curl rejects Vault's
+    certificate. With Bevel's images, they first need the public CAs for their downloads.
+    [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
     """
     job_templates = {path: content for path, content in tree.items() if path.endswith("templates/job.yaml")}
     volume = (
@@ -102,7 +108,7 @@ def vault_ca(tree: Tree) -> Tree:
     )
     return tree | replace_all(
         job_templates,
-        ("volumes of a Job", r"^( +)volumes:\n", volume, 1),
-        ("mounts of a Job", r"^( +)volumeMounts:\n", mount, 1),
+        ("the Job's volumes", r"^( +)volumes:\n", volume, 1),
+        ("the Job's volume mounts", r"^( +)volumeMounts:\n", mount, 1),
         ("a script that talks to Vault", r"^( +)\. /scripts/bevel-vault\.sh\n", trust, 1),
     )

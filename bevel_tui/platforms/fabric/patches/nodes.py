@@ -1,4 +1,4 @@
-"""Patches that fit several of the charts for CAs, orderers and peers."""
+"""Patches that apply to more than one of the CA, orderer and peer charts."""
 
 from __future__ import annotations
 
@@ -17,37 +17,37 @@ _START = re.compile(
 
 @define_patch(patch_names.STOP_SIGNAL, "fabric-ca-server", "fabric-orderernode", "fabric-peernode")
 def stop_signal(tree: Tree) -> Tree:
-    """Let the ledger programs receive SIGTERM from Kubernetes, so that they close their databases and exit at once.
+    """Make the ledger processes receive SIGTERM, so that they close their databases and exit promptly.
 
-    The charts start them as children of a shell, which does not forward the signal. Kubernetes killed each pod after
-    its grace period of 30 s. [fabric-ca-server/templates/statefulset.yaml; fabric-peernode and fabric-orderernode,
+    The unpatched charts start them from a shell that does not forward the signal, so Kubernetes kills each pod after
+    its 30 s grace period. [fabric-ca-server/templates/statefulset.yaml; fabric-peernode and fabric-orderernode,
     templates/node-statefulset.yaml]
     """
     patched = dict(tree)
-    program_count = 0
+    process_count = 0
     for path in ("templates/statefulset.yaml", "templates/node-statefulset.yaml"):
         text, count = _START.subn(r"\g<0>exec ", tree.get(path, b"").decode())
         if count:
             patched[path] = text.encode()
-            program_count = program_count + count
-    # an orderer; a peer and its CouchDB; a CA with and without a configuration of its own
-    if program_count not in (1, 2):
-        raise UnexpectedError(f"{program_count} ledger programs started by a shell in its templates")
+            process_count += count
+    # one match for an orderer; two for a peer and its CouchDB, or for a CA with and without a custom configuration
+    if process_count not in (1, 2):
+        raise UnexpectedError(f"its templates start {process_count} ledger processes from a shell, expected 1 or 2")
     return patched
 
 
 @define_patch(patch_names.METRICS, "fabric-orderernode", "fabric-peernode")
 def channel_metrics(tree: Tree) -> Tree:
-    """Let peers and orderers publish the heights and consenters of their channels at their operations service.
+    """Make peers and orderers expose channel heights and consenters as metrics on their operations service.
 
-    Fabric has metrics only if the configuration names a provider. [fabric-peernode and fabric-orderernode,
+    Fabric only exposes metrics if a provider is configured. [fabric-peernode and fabric-orderernode,
     templates/configmap.yaml]
     """
     return replace_in_templates(
         tree,
         r"^( +)(CORE|ORDERER)(_OPERATIONS_LISTENADDRESS: .*)\n",
         r"\g<0>\1\2_METRICS_PROVIDER: prometheus\n",
-        what="address of the operations service",
+        what="the operations service address",
     )
 
 
@@ -55,7 +55,7 @@ def channel_metrics(tree: Tree) -> Tree:
     patch_names.INGRESS_CLASS, "fabric-ca-server", "fabric-orderernode", "fabric-peernode", "fabric-operations-console"
 )
 def ingress_class(tree: Tree) -> Tree:
-    """Use the class of the existing gateway, ``global.ingressClass``. The charts contain ``haproxy``."""
+    """Use the existing gateway's ingress class, ``global.ingressClass``, instead of the hard-coded ``haproxy``."""
     patched = dict(tree)
     for path, text in templates(tree).items():
         patched_text = re.sub(
@@ -67,13 +67,13 @@ def ingress_class(tree: Tree) -> Tree:
         if patched_text != text:
             patched[path] = patched_text.encode()
     if patched == tree:
-        raise UnexpectedError("no Ingress of class haproxy in its templates")
+        raise UnexpectedError("its templates do not contain an Ingress of class haproxy")
     return patched
 
 
 @define_patch(patch_names.OPERATIONS_ROUTE, "fabric-ca-server", "fabric-orderernode", "fabric-peernode")
 def limit_operations_route(tree: Tree) -> Tree:
-    """Publish only `PUBLIC_OPERATIONS` of the operations service, at which anyone can change the log level (``/logspec``).
+    """Expose only the `PUBLIC_OPERATIONS` paths, because anyone who can reach ``/logspec`` can change the log level.
 
     [fabric-ca-server, fabric-orderernode and fabric-peernode: templates/service.yaml]
     """
@@ -81,18 +81,21 @@ def limit_operations_route(tree: Tree) -> Tree:
         tree,
         r"^( +)- path: /\n +pathType: Prefix\n((?:.*\n){4} +number: 9443\n)",
         "".join(rf"\1- path: {path}\n\1  pathType: Exact\n\2" for path in PUBLIC_OPERATIONS),
-        what="the route of the operations service",
+        what="the operations service route",
     )
 
 
 @define_patch(patch_names.NO_GRPC_WEB, "fabric-orderernode", "fabric-peernode")
 def remove_grpc_web_port(tree: Tree) -> Tree:
-    """Remove the port and the route of a node without a gRPC-Web proxy. [fabric-orderernode and fabric-peernode, templates/service.yaml]"""
+    """Remove the gRPC-Web port and route from a node that has no gRPC-Web proxy.
+
+    [fabric-orderernode and fabric-peernode, templates/service.yaml]
+    """
     tree = replace_in_templates(
-        tree, r"^  - (?:.*\n    )?name: grpc-web\n(?:    .*\n)*?    port: 7443\n", "", what="the port of gRPC-Web"
+        tree, r"^  - (?:.*\n    )?name: grpc-web\n(?:    .*\n)*?    port: 7443\n", "", what="the gRPC-Web port"
     )
     return replace_in_templates(
-        tree, r"^  - host: \S+ \S+ \S+-proxy\..*\n(?:    .*\n)+? +number: 7443\n", "", what="the route of gRPC-Web"
+        tree, r"^  - host: \S+ \S+ \S+-proxy\..*\n(?:    .*\n)+? +number: 7443\n", "", what="the gRPC-Web route"
     )
 
 
@@ -103,13 +106,13 @@ def remove_grpc_web_port(tree: Tree) -> Tree:
     after=(patch_names.NO_GRPC_WEB, patch_names.PEER_PORTS),
 )
 def declare_opaque_ports(tree: Tree) -> Tree:
-    """Declare the TLS ports as TCP. Istio takes a port named ``grpc`` for plain HTTP/2, and resets TLS connections to it.
+    """Declare the TLS ports as TCP, because Istio assumes plain HTTP/2 on a ``grpc`` port and resets TLS connections.
 
     [fabric-orderernode and fabric-peernode, templates/service.yaml]
     """
     path = "templates/service.yaml"
     text = tree.get(path, b"").decode()
-    if not text or "appProtocol" in text:  # the user's own chart may be corrected already
+    if not text or "appProtocol" in text:  # a user-supplied chart may already have the fix
         return tree
     patched = re.sub(r"^  [ -] name: grpc(?:-web)?\n", r"\g<0>    appProtocol: tcp\n", text, flags=re.MULTILINE)
     return {**tree, path: patched.encode()}
@@ -117,8 +120,9 @@ def declare_opaque_ports(tree: Tree) -> Tree:
 
 @define_patch(failover.ORDERER_TIMERS, "fabric-orderernode", after=(patch_names.STOP_SIGNAL,))
 def shorten_orderer_timers(tree: Tree) -> Tree:
-    """Let the orderers elect a leader sooner. They read a variable for the tick only if their file has its key.
+    """Make the orderers elect a new leader sooner.
 
+    The tick is written to orderer.yaml, because an environment variable for it is ignored unless the file has the key.
     [fabric-orderernode/templates/node-statefulset.yaml]
     """
     edit = f"sed '/^ *WALDir:/{{p;s/WALDir.*/TickIntervalOverride: {failover.RAFT_TICK}/;}}'"
@@ -126,12 +130,14 @@ def shorten_orderer_timers(tree: Tree) -> Tree:
         tree,
         r'exec orderer"\]',
         rf"{edit} $FABRIC_CFG_PATH/orderer.yaml > /tmp/orderer.yaml && export FABRIC_CFG_PATH=/tmp && \g<0>",
-        what="the start of the orderer",
+        what="the orderer's start command",
     )
 
 
 @define_patch(failover.PEER_TIMERS, "fabric-peernode", after=(patch_names.STOP_SIGNAL,))
 def shorten_peer_timers(tree: Tree) -> Tree:
-    """Let a peer find other peers and a working orderer sooner. [fabric-peernode/templates/node-statefulset.yaml]"""
+    """Make a peer reconnect sooner to other peers and to a working orderer.
+    [fabric-peernode/templates/node-statefulset.yaml]
+    """
     exports = "".join(rf'\1export {name}="${{{name}:-{value}}}"\n' for name, value in failover.PEER_VARIABLES.items())
-    return replace_in_templates(tree, r"^( +)exec peer node start", rf"{exports}\g<0>", what="the start of the peer")
+    return replace_in_templates(tree, r"^( +)exec peer node start", rf"{exports}\g<0>", what="the peer's start command")

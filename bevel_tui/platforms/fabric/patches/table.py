@@ -1,7 +1,7 @@
-"""Which Fabric release gets which patch, after those of `release_steps.common_patches`.
+"""Tables that select the patches for each Fabric release, applied after those from `release_steps.common_patches`.
 
-The order of the rows is part of a release's digest, so the tables do not change. Later patches are corrections
-(`steps.corrections`).
+The order of the rows is part of a release's digest, so the tables must not change. Add new patches as corrections
+instead (see `steps.corrections`).
 """
 
 from __future__ import annotations
@@ -15,25 +15,25 @@ CLOSED = "closed"
 EXPOSED = "exposed"
 OTHER_INGRESS = "other ingress class"
 OWN_VAULT_CA = "own CA for Vault"
-MAKERS_TOOLS = "makers' tools"
-MAKERS_NODES = "makers' nodes"
+MAKERS_TOOLS = "upstream tools"
+MAKERS_NODES = "upstream nodes"
 WITHOUT_GRPC_WEB = "without gRPC-Web"
-# traits of a release. The first node of a namespace has the scripts of all enrolments
+# traits of a release; the first node in a namespace creates the scripts for all enrolments
 FIRST = "first"
 UTF8_SUBJECT = "UTF-8"
 CLI = "CLI"
 CHAINCODE_SERVERS = "servers"
 WITHOUT_DOCKER = "without Docker"
-# traits of a channel's Job. The founder's genesis makes blocks; that of a newcomer only describes it
+# traits of a channel Job; the founder's genesis Job generates blocks, while a new member's only describes the member
 MAKES_BLOCKS = "makes blocks"
-FOREIGN_ORDERERS = "other organizations order"
+FOREIGN_ORDERERS = "other organizations have orderers"
 SETS_ANCHOR = "sets the anchor peer"
-STATED_IDS = "the preset states MSP ids"
-# traits of a chaincode's release
+STATED_IDS = "the preset sets MSP IDs"
+# traits of a chaincode release
 FROM_FOLDER = "from a folder"
 COLLECTIONS = "collections"
 LATER_CHANNEL = "not its first channel"
-LONG_CHANNEL = "the name of its channel is too long for that of a Job"
+LONG_CHANNEL = "its channel's name is too long for a Job name"
 
 _ENROLMENT: tuple[Row, ...] = (
     (patch_names.OWN_PROGRAMS,),
@@ -100,7 +100,7 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
 _NO_DOWNLOADS: Row = (NO_DOWNLOADS, MAKERS_TOOLS)
 _NO_GRPC_WEB: Row = (patch_names.NO_GRPC_WEB, WITHOUT_GRPC_WEB)
 
-#: those that go with other images (`steps.containers`)
+#: the patches that are needed when the images are replaced (see `steps.containers`)
 WITH_CONTAINERS: dict[str, tuple[Row, ...]] = {
     "fabric-ca-server": (_NO_DOWNLOADS,),
     "fabric-orderernode": (_NO_DOWNLOADS, _NO_GRPC_WEB),

@@ -1,1 +1,1 @@
-"""Renewal of Fabric's certificates. Jobs do the work, because the keys must stay in their cluster."""
+"""Renew Fabric's certificates. The work is done in Jobs, because the private keys must not leave their cluster."""

@@ -1,4 +1,4 @@
-"""Instructions for renewing Fabric's certificates without damage to the ledger."""
+"""Advice on how to renew Fabric's certificates without breaking the ledger."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ _NODE = RenewalAdvice(
 
 
 def self_signed(network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
-    """None, because a CA issues the certificates of nodes."""
+    """Return None, because Fabric's node certificates are issued by a CA rather than self-signed."""
     return None
 
 
 def advise_renewal(secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
-    """See `platforms.common.module_protocols.Certificates`."""
+    """Return the advice for renewing a CA or node certificate. See `platforms.common.module_protocols.Certificates`."""
     return _CA if authority else _NODE

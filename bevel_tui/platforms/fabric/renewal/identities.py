@@ -1,7 +1,7 @@
-"""The identities in the Secrets of a Fabric organization, without their keys.
+"""Read the identities in a Fabric organization's Secrets, without their private keys.
 
-During a renewal, a Secret contains the old certificate beside the new one until the new one is proved. A later run
-uses this to find interrupted renewals.
+During a renewal, a Secret holds both the old and the new certificate until the new one has been verified. This is how a
+later run detects an interrupted renewal.
 """
 
 from __future__ import annotations
@@ -26,21 +26,21 @@ from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.renewal import Role
 
 CA_SECRET = CA_CERTS
-#: suffix of a Secret's name -> (certificate, its key, profile at the CA)
+#: maps the suffix of a Secret's name to its (certificate field, key field, CA profile) entries
 _KINDS = {
     "-msp": (("signcerts", "keystore", ""),),
     "-tls": (("servercrt", "serverkey", "tls"), ("clientcrt", "clientkey", "tls")),
 }
-#: where the Secrets of nodes and persons contain the CA's certificate
+#: the fields that hold the CA's certificate in node and user Secrets
 _AUTHORITIES = ("cacerts", "tlscacerts", "cacrt")
-#: OU in the CA's certificates -> role (hyperledger/fabric-ca: lib/serverenroll.go, setRequestOUs)
+#: maps the OU in an issued certificate to a role (hyperledger/fabric-ca: lib/serverenroll.go, setRequestOUs)
 _ROLES: Mapping[str, Role] = {"admin": "administrator", "client": "user", "orderer": "orderer", "peer": "peer"}
-#: persons first, because requests to orderers need a valid administrator
+#: administrators and users come first, because requests to orderers need a valid administrator certificate
 _ORDER: tuple[Role, ...] = ("administrator", "user", "orderer", "peer")
 
 
 def identities(secrets: Iterable[MutableObject]) -> Identities:
-    """Find the identities in a namespace's Secrets (as returned by the API). Secret values are not kept."""
+    """Return the identities in a namespace's Secrets, as returned by the API. The secret values are discarded."""
     held: dict[str, list[HeldCertificate]] = {}
     administrators: dict[str, bytes] = {}
     copies: dict[str, list[AuthorityCopy]] = {}
@@ -97,7 +97,7 @@ def _make_identity(
     name: str,
     certificates: tuple[HeldCertificate, ...],
     authorities: tuple[AuthorityCopy, ...],
-    marks: Mapping[str, str],
+    secret_annotations: Mapping[str, str],
 ) -> EnrolledIdentity | None:
     try:
         certificate = certificates[0].parsed
@@ -107,9 +107,11 @@ def _make_identity(
     enrolment = next(iter(subject_values(certificate, "CN")), "")
     if not role or not enrolment:
         return None
-    earlier_serials = frozenset(int(text, 16) for text in re.findall("[0-9a-f]+", marks.get(EARLIER_SERIALS, "")))
+    earlier_serials = frozenset(
+        int(text, 16) for text in re.findall("[0-9a-f]+", secret_annotations.get(EARLIER_SERIALS, ""))
+    )
     return EnrolledIdentity(
-        name, enrolment, role, certificates, authorities, marks.get(USER_STATE, ""), earlier_serials
+        name, enrolment, role, certificates, authorities, secret_annotations.get(USER_STATE, ""), earlier_serials
     )
 
 

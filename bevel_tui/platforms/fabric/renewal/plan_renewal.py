@@ -1,6 +1,6 @@
-"""The `renewal` module of Fabric: renew the certificates of nodes and administrators with their existing keys.
+"""Fabric's `renewal` module, which renews node and administrator certificates while keeping their existing keys.
 
-An orderer's public key identifies it as a consenter, so with the same key it keeps its place in every channel
+A consenter is identified by its public key, so an orderer that keeps its key remains a consenter in every channel
 (hyperledger/fabric: orderer/common/cluster/connections.go).
 """
 
@@ -22,7 +22,7 @@ from bevel_tui.platforms.fabric.renewal.renewal_job import build_renewal_job, bu
 from bevel_tui.platforms.fabric.renewal.users import list_users, locate_password, name_user, read_attributes
 from bevel_tui.records.network import Network, Organization
 
-#: the functions of `RenewalModule` that other modules define
+#: the `RenewalModule` functions that are re-exported from other modules
 __all__ = [
     "build_ledger_job",
     "build_renewal_job",
@@ -39,8 +39,7 @@ __all__ = [
 ]
 
 PREPARES = "certificates-init"
-#: the CA's error code for a name that is not in its database, and for a wrong password (hyperledger/fabric-ca:
-#: lib/caerrors)
+#: the CA's error code for both an unknown name and a wrong password (hyperledger/fabric-ca: lib/caerrors)
 UNKNOWN = '"code":20,'
 _PORTS = {"orderer": 7050, "peer": 7051}
 STATES = {
@@ -49,7 +48,7 @@ STATES = {
     "no-channels": "it has not joined a channel, or does not list its channels",
     "no-consenter": "it is not an active consenter in all its channels",
 }
-#: key in a Secret -> key in Vault, if they differ (fabric-catools/templates/configmap.yaml)
+#: maps Secret keys to Vault keys where the two differ (fabric-catools/templates/configmap.yaml)
 _VAULT_KEYS = {
     "cacrt": "ca_crt",
     "servercrt": "server_crt",
@@ -61,35 +60,40 @@ _VAULT_FOLDERS = {"administrator": "users", "user": "users", "orderer": "orderer
 
 
 def is_administrator_in_ledger(organization: Organization) -> bool:
-    """Whether the ledger contains the administrators' certificates. It does for organizations without peers, because
-    the genesis Job writes NodeOUs only for those with peers."""
+    """Return whether the ledger contains the organization's administrator certificate.
+
+    This is the case for organizations without peers, because the genesis Job only enables NodeOUs for those with peers.
+    """
     return not fabric_roles(organization).peers
 
 
 def authority(network: Network, organization: Organization) -> str:
-    """The release of an organization's CA."""
+    """Return the release name of an organization's CA."""
     return next(release.name for release in releases(network, organization) if release.role == "ca")
 
 
 def authority_workload(network: Network, organization: Organization) -> str:
-    """The StatefulSet of an organization's CA."""
+    """Return the StatefulSet name of an organization's CA."""
     return full_name("fabric-ca-server", authority(network, organization))
 
 
 def workload(one: EnrolledIdentity) -> str:
-    """The StatefulSet of an orderer or peer."""
+    """Return the StatefulSet name of an orderer or peer."""
     return f"fabric-{'orderernode' if one.role == 'orderer' else 'peernode'}-{one.name}"
 
 
 def node(network: Network, one: EnrolledIdentity, namespace: str, fingerprint: str) -> RenewedNode:
-    """The expected state of a node. Orderers report their channels only in networks without a system channel."""
-    asks = one.role == "orderer" and not has_system_channel(network)
-    return RenewedNode(one.name, f"{one.name}.{namespace}", _PORTS[one.role], fingerprint, asks)
+    """Return the state that a node should be in after its renewal.
+
+    An orderer's channels are only checked in networks without a system channel, because it doesn't report them
+    otherwise.
+    """
+    checks_channels = one.role == "orderer" and not has_system_channel(network)
+    return RenewedNode(one.name, f"{one.name}.{namespace}", _PORTS[one.role], fingerprint, checks_channels)
 
 
 def vault_entries(known: Identities, changes: Mapping[str, Mapping[str, bytes]]) -> dict[str, dict[str, bytes]]:
-    """The entries in Vault that change with the certificates (PEM) in Secrets, by path below the organization's
-    prefix."""
+    """Return the Vault entries that mirror the changed PEM certificates, keyed by path under the organization's prefix."""
     roles = {certificate.secret: identity.role for identity in known.all for certificate in identity.held}
     entries: dict[str, dict[str, bytes]] = {}
     for secret, data in changes.items():

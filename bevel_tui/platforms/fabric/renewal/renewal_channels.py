@@ -1,8 +1,8 @@
-"""A Job that replaces an organization's certificates in the configuration of its channels.
+"""Build the Job that replaces an organization's certificates in its channels' configurations.
 
-A channel contains the CA certificate of each member, and without NodeOUs also the administrator's certificate. The
-organization's own administrator may change both (hyperledger/fabric: sampleconfig/configtx.yaml, policy Admins).
-Fabric's own tools read, compare and submit the configuration.
+A channel stores each member's CA certificate and, without NodeOUs, its administrator's certificate as well. The
+organization's own administrator is allowed to change both (hyperledger/fabric: sampleconfig/configtx.yaml, policy
+Admins). The Job uses Fabric's own tools to fetch, compare and submit the configuration.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import JobVolume, read_reports
 from bevel_tui.records.text.shell import read_script
 
-#: seconds for one channel
-PATIENCE = 90
+#: the timeout per channel
+_TIMEOUT_SECONDS = 90
 _SYSTEM_CHANNEL = "syschannel"
 
 _DEFINITIONS = r"""
 def text: (try @base64d catch "") | gsub("\\s"; "");
 def same($other): type == "string" and text == ($other | text);
 """
-#: by kind of `CertificateChange`
+#: the jq filter for each kind of `CertificateChange`
 CHANGES = {
     "replace": "walk(if same($old) then $new else . end)",
     "add": ".admins |= (if any(.[]?; same($new)) then . else (. // []) + [$new] end)",
@@ -38,17 +38,17 @@ CHANGES = {
 
 
 def changeable_channels(network: Network, organization: Organization) -> tuple[str, ...]:
-    """The channels with certificates of an organization that it can change."""
-    orders = bool(fabric_roles(organization).orderers)
+    """Return the channels in which an organization has certificates and is able to update them."""
+    has_orderers = bool(fabric_roles(organization).orderers)
     channel_names = [
-        channel.name for channel in channels(network) if orders or organization.name in channel.participants
+        channel.name for channel in channels(network) if has_orderers or organization.name in channel.participants
     ]
     # only orderer organizations can read the system channel
-    return (*channel_names, _SYSTEM_CHANNEL) if orders and has_system_channel(network) else tuple(channel_names)
+    return (*channel_names, _SYSTEM_CHANNEL) if has_orderers and has_system_channel(network) else tuple(channel_names)
 
 
 def build_ledger_job(network: Network, organization: Organization, change: CertificateChange) -> ScriptJob | None:
-    """The Job that makes a change. None for an organization without channels."""
+    """Build the Job that applies a certificate change to the organization's channels, or return None if it has none."""
     channel_names = changeable_channels(network, organization)
     if not channel_names:
         return None
@@ -60,7 +60,7 @@ def build_ledger_job(network: Network, organization: Organization, change: Certi
     trust = {"name": view.orderer_ca_map(organization, nodes[0].name), "items": [{"key": "cacert", "path": "ca.crt"}]}
     old_keys = {"signcerts": "signcerts" + BEFORE} if change.signed_before else {}
     items = [{"key": old_keys.get(key, key), "path": f"{key}/{file}"} for key, file in ADMIN_MSP]
-    change_mine = (
+    jq_filter = (
         f'{_DEFINITIONS}(.. | objects | select(.name? == $msp and has("root_certs"))) |= ({CHANGES[change.kind]})'
     )
     volumes = [
@@ -79,21 +79,20 @@ def build_ledger_job(network: Network, organization: Organization, change: Certi
             "ORDERERS": " ".join(own_orderers or view.orderer_addresses(organization)),
             "CORE_PEER_LOCALMSPID": msp_id(organization),
             "CORE_PEER_MSPCONFIGPATH": "/msp",
-            "CHANGE": change_mine,
+            "CHANGE": jq_filter,
             "OLD": base64.b64encode(change.old).decode(),
             "NEW": base64.b64encode(change.new).decode(),
-            "PATIENCE": str(PATIENCE),
+            "PATIENCE": str(_TIMEOUT_SECONDS),
             **({"LISTS": f"/revocations/{LISTS_KEY}"} if is_revocation else {}),
         },
         memory="256Mi",
-        seconds=PULL_SECONDS + len(channel_names) * (PATIENCE + 30),
+        seconds=PULL_SECONDS + len(channel_names) * (_TIMEOUT_SECONDS + 30),
         volumes=volumes,
     )
 
 
 def read_ledger(lines: Iterable[str]) -> dict[str, tuple[bool, str]]:
-    """The result for each channel from the Job's log: whether it contains the change, or else the last message of
-    Fabric's tools."""
+    """Parse the Job's log into a result per channel: whether the change was applied and, if not, the reason."""
     results: dict[str, tuple[bool, str]] = {}
     for kind, details in read_reports(lines):
         if kind == "channel":

@@ -1,8 +1,11 @@
-"""The Jobs at an organization's CA. One renews certificates with the existing keys and checks nodes, and one revokes.
+"""Build the two Jobs that talk to an organization's CA, for renewing and for revoking certificates.
 
-They run in the organization's namespace and mount its Secrets, so no private key leaves the cluster. Their only output
-is their log, with certificates and public facts. A renewal calls the CA's API directly: `fabric-ca-client enroll` would create
-new keys, and `reenroll` needs a valid certificate (hyperledger/fabric-ca: lib/serverenroll.go).
+The renewal Job keeps the existing keys and also checks the nodes. Both Jobs run in the organization's namespace and
+mount its Secrets, so no private key leaves the cluster. Their only output is their log, which contains certificates and
+other public data.
+
+Renewal calls the CA's API directly, because `fabric-ca-client enroll` would create new keys and `reenroll` requires a
+valid certificate (hyperledger/fabric-ca: lib/serverenroll.go).
 """
 
 from __future__ import annotations
@@ -29,9 +32,9 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, project_secret, read_reports
 from bevel_tui.records.text.shell import read_script
 
-#: seconds to wait for one `RenewedNode`
+#: how many seconds to wait for each `RenewedNode`
 PATIENCE = 180
-#: the part of `PATIENCE` in which an orderer is asked at its pod's address, because DNS may not know its name yet
+#: for this many of those seconds, an orderer is queried at its pod IP, because its DNS name may not resolve yet
 POD_PATIENCE = 15
 _PASSWORDS = JobVolume(
     "passwords", password_names.MOUNT_PATH, {"secret": {"secretName": password_names.GENERATED, "optional": True}}
@@ -39,7 +42,7 @@ _PASSWORDS = JobVolume(
 
 
 def read_results(lines: Iterable[str]) -> RenewalResults:
-    """The answers in a log. Other lines are skipped."""
+    """Parse the results from a renewal Job's log, ignoring all other lines."""
     certificates: dict[int, bytes] = {}
     refusals: dict[int, str] = {}
     nodes: dict[str, tuple[str, tuple[Mapping[str, object], ...]]] = {}
@@ -57,19 +60,19 @@ def read_results(lines: Iterable[str]) -> RenewalResults:
             try:
                 certificates[int(name)] = base64.b64decode(value)
             except binascii.Error:
-                refusals[int(name)] = "the response contains no certificate"
+                refusals[int(name)] = "the response does not contain a certificate"
     return RenewalResults(certificates, refusals, nodes)
 
 
 def build_renewal_job(namespace: str, tasks: Sequence[Enrolment | RenewedNode], ca_host: str) -> ScriptJob:
-    """See `RenewalModule.build_renewal_job`."""
+    """Build the Job that renews certificates and checks nodes. See `RenewalModule.build_renewal_job`."""
     secrets = {task.secret for task in tasks if isinstance(task, Enrolment)}
     if any(isinstance(task, RenewedNode) and task.channels for task in tasks):
         secrets.add("admin-tls")
     volumes = []
     if ca_host:
-        only = [{"key": "tls.crt", "path": "tls.crt"}]  # never the CA's key
-        volumes.append(JobVolume("ca", "/keys/ca", {"secret": {"secretName": CA_CERTS, "items": only}}))
+        certificate_only = [{"key": "tls.crt", "path": "tls.crt"}]  # never mount the CA's key
+        volumes.append(JobVolume("ca", "/keys/ca", {"secret": {"secretName": CA_CERTS, "items": certificate_only}}))
         volumes.append(_PASSWORDS)
     return ScriptJob(
         role="renewal",
@@ -90,10 +93,10 @@ def build_renewal_job(namespace: str, tasks: Sequence[Enrolment | RenewedNode], 
 def build_revocation_job(
     network: Network, organization: Organization, withdrawal: RevocationRequest, ca: bytes
 ) -> ScriptJob:
-    """The Job after which certificates cannot be used to request new ones. `ca` is the CA's certificate (PEM).
+    """Build the Job that revokes certificates at the CA, so that they cannot be used to request new ones.
 
-    A user's certificates are revoked by serial number, because a revocation by name disables the identity for ever
-    (hyperledger/fabric-ca: lib/serverrevoke.go).
+    `ca` is the CA's PEM certificate. A user's certificates are revoked by serial number, because revoking by name
+    disables the identity permanently (hyperledger/fabric-ca: lib/serverrevoke.go).
     """
     from cryptography.x509 import SubjectKeyIdentifier
 

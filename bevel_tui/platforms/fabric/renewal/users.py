@@ -1,4 +1,4 @@
-"""The users of a Fabric organization, as the preset and as their certificates describe them. Pure."""
+"""Read a Fabric organization's users from the preset and from their certificates. This module does no I/O."""
 
 from __future__ import annotations
 
@@ -11,33 +11,34 @@ from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.records.network import Organization
 from bevel_tui.records.objects import JsonView
 
-#: the extension with the attributes, and those that the CA sets itself [fabric-ca: lib/attrmgr, lib/attr]
+#: the X.509 extension that holds the attributes, and the attributes that the CA sets itself [fabric-ca: lib/attrmgr,
+#: lib/attr]
 _EXTENSION = "1.2.3.4.5.6.7.8.1"
 _FIXED = ("hf.Affiliation", "hf.EnrollmentID", "hf.Type")
 
 
 def list_users(organization: Organization) -> dict[str, Mapping[str, str]]:
-    """The attributes of the preset's users, by name."""
+    """Return the attributes of each of the organization's users in the preset, keyed by user name."""
     return {user.name: _select_attributes(user.attributes) for user in fabric_roles(organization).users}
 
 
 def read_attributes(user: EnrolledIdentity) -> dict[str, str]:
-    """The attributes in the certificate with which a user signs."""
+    """Return the attributes in a user's signing certificate."""
     extensions = (extension for entry in user.held if not entry.profile for extension in entry.parsed.extensions)
     content = next((each.value.value for each in extensions if each.oid.dotted_string == _EXTENSION), b"{}")
     return _select_attributes(JsonView(json.loads(content)).mapping("attrs"))
 
 
 def _select_attributes(attributes: Mapping[str, str]) -> dict[str, str]:
-    """For the CA, an empty value means no attribute."""
+    """Drop the attributes that the CA sets itself, and empty ones, which the CA treats as absent."""
     return {name: value for name, value in attributes.items() if value and name not in _FIXED}
 
 
 def name_user(user: str, namespace: str) -> str:
-    """A user's name at the CA. [fabric-catools/templates/configmap.yaml]"""
+    """Return the name under which a user is registered with the CA. [fabric-catools/templates/configmap.yaml]"""
     return f"{user}@{namespace}"
 
 
 def locate_password(enrolment: str) -> tuple[str, str]:
-    """The Secret and the key with an identity's password."""
+    """Return the name of the Secret and the key that hold an identity's password."""
     return GENERATED, identity_key(enrolment)

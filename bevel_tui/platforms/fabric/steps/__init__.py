@@ -1,1 +1,1 @@
-"""The steps that deploy and change a Fabric network. `planner` puts them together."""
+"""The steps that deploy and update a Fabric network. `planner` assembles them into a plan."""

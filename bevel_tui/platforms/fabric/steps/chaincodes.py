@@ -1,11 +1,11 @@
-"""Steps for the chaincodes of a Fabric network: installation, approvals, commit, first call.
+"""Plan the steps that install, approve, commit and initialize a Fabric network's chaincodes.
 
-The charts have version 1.0.0 and read keys from Vault at paths that no chart of v1.3.0 writes. Patches mount Secrets
-instead, with and without Vault.
+The chaincode charts are still at version 1.0.0 and read keys from Vault paths that no v1.3.0 chart writes. They are
+patched to mount Secrets instead, whether or not Vault is used.
 
-For a chaincode that runs as a server, peers install a package with its address instead of source code (Fabric's
-documentation, "Running Chaincode as an External Service"). This module builds the package, byte for byte equal on
-every machine, because its hash is part of the chaincode's id, which the server and the approvals need.
+For a chaincode that runs as a server, the peers install a package with the server's address instead of source code (see
+"Running Chaincode as an External Service" in Fabric's documentation). This module builds that package reproducibly,
+because its hash is part of the package ID that the server and the approvals need.
 """
 
 from __future__ import annotations
@@ -48,20 +48,20 @@ from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, ReleaseSte
 
 @dataclass(frozen=True, slots=True)
 class Package:
-    """A package. `id` is ``<label>:<hash>``, as peers compute it from `content`."""
+    """A chaincode package. Its `id` is ``<label>:<hash>``, computed from `content` the same way as peers do."""
 
     label: str
     content: bytes
 
     @property
     def id(self) -> str:
-        """The id of the installed package at a peer."""
+        """The ID that a peer assigns to the package when it is installed."""
         return f"{self.label}:{hashlib.sha256(self.content).hexdigest()}"
 
 
-@functools.lru_cache(maxsize=64)  # a server and its installations need the same one
+@functools.lru_cache(maxsize=64)  # a server and its install Jobs need the same package
 def make_external_package(name: str, version: str, address: str, indexes: tuple[tuple[str, str], ...] = ()) -> Package:
-    """The package for a chaincode server at `address` (host:port), without TLS. `indexes` are paths and texts."""
+    """Build the package for a chaincode server at `address` (host:port), without TLS. `indexes` are (path, JSON) pairs."""
     label = f"{name}_{version}"
     connection = json.dumps({"address": address, "dial_timeout": "10s", "tls_required": False})
     index_files = {INDEX_FOLDER + path: text.encode() for path, text in sorted(indexes)}
@@ -79,7 +79,7 @@ def _make_tar_header(name: str, size: int) -> bytes:
 
 
 def _pack_files(files: dict[str, bytes]) -> bytes:
-    """A tar archive in gzip without compression, because compressors differ between machines."""
+    """Pack files into a .tar.gz archive without compressing them, because compressor output differs between machines."""
     data = b""
     for name, content in files.items():
         data += _make_tar_header(name, len(content)) + content + bytes(-len(content) % tarfile.BLOCKSIZE)
@@ -93,7 +93,10 @@ def _pack_files(files: dict[str, bytes]) -> bytes:
 
 
 def _describe_channel(chaincode: Chaincode, channel: str) -> dict[str, str]:
-    """The value ``channel`` of a chaincode's Job. The Jobs for its first channel do not have that in their names."""
+    """Return the ``channel`` value for a chaincode Job, with an abbreviation if the Job's name needs one.
+
+    Jobs for the chaincode's first channel never do, because their names don't include the channel.
+    """
     abbreviation = abbreviate_channel(channel, chaincode.name)
     if channel in (abbreviation, chaincode.channels[0]):
         return {"name": channel}
@@ -102,7 +105,7 @@ def _describe_channel(chaincode: Chaincode, channel: str) -> dict[str, str]:
 
 @compute_once
 def releases_of(network: Network, organization: Organization) -> Mapping[str, Mapping[str, Sequence[NamedRelease]]]:
-    """The releases of an organization's chaincodes: chaincode -> server, install, approve, commit or invoke -> releases."""
+    """Return an organization's releases by chaincode, then by role (server, install, approve, commit or invoke)."""
     releases: dict[str, dict[str, list[NamedRelease]]] = {}
     for release in releases_by_role(network, organization).get("chaincode", ()):
         role = "server" if release.chart == "fabric-external-chaincode" else release.chart.rsplit("-", 1)[1]
@@ -112,15 +115,15 @@ def releases_of(network: Network, organization: Organization) -> Mapping[str, Ma
 
 @dataclass(frozen=True, slots=True)
 class Chaincodes(FabricView):
-    """Plans the chaincodes' steps after those of the channels."""
+    """Plans the chaincode steps, which follow the channel steps."""
 
-    #: the first step of each release; other organizations have the same release in their namespaces
+    #: the first step planned for each release, reused for other organizations that have the same release
     _first_steps: dict[NamedRelease, ReleaseStep] = field(default_factory=dict, init=False, repr=False, compare=False)
-    #: values that an organization's chaincodes have in common, by its name and its peer's
+    #: the values shared by an organization's chaincodes, keyed by organization and peer name
     _common_values: dict[tuple[str, str], dict[str, object]] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
-    #: handoffs of TLS CA certificates, which all chaincodes share, by the names of source and target
+    #: the TLS CA certificate handoffs, which all chaincodes share, keyed by source and target organization
     _authorities: dict[tuple[str, str], HandoffStep] = field(
         default_factory=dict, init=False, repr=False, compare=False
     )
@@ -129,11 +132,14 @@ class Chaincodes(FabricView):
         planned: dict[str, Step] = {}
         for chaincode in chaincodes(self.network):
             for step in self.lifecycle(chaincode):
-                planned.setdefault(step.id, step)  # handed-over CAs may serve several chaincodes
+                planned.setdefault(step.id, step)  # a CA handoff may be shared by several chaincodes
         return list(planned.values())
 
     def lifecycle(self, chaincode: Chaincode) -> list[Step]:
-        """Each organization runs and installs a chaincode once, and approves it on each of its channels."""
+        """Return all steps for one chaincode.
+
+        Each organization runs and installs it once, and approves it on each channel.
+        """
         planned: list[Step] = []
         approvals: dict[str | None, list[str]] = {}
         servers: dict[str, str] = {}
@@ -149,7 +155,7 @@ class Chaincodes(FabricView):
                 approvals.setdefault(channel, []).append(approval.id)
             for release in releases.get("server", ()):
                 server = self.server(organization, chaincode, release)
-                # calls fail from its replacement until the commit, so it is replaced when Fabric has taken the approval
+                # calls fail between replacing the server and the commit, so wait until Fabric has accepted the approval
                 server = replace(server, needs=(*server.needs, *(step.id for step in own_approvals.values())))
                 servers[organization.name] = server.id
                 planned.append(server)
@@ -159,17 +165,20 @@ class Chaincodes(FabricView):
         return planned
 
     def members(self, chaincode: Chaincode) -> list[Organization]:
-        """The organizations that run a chaincode, in the order of the preset."""
+        """Return the organizations that run a chaincode, in preset order."""
         return [o for o in self.network.organizations if o.name in chaincode.organizations]
 
     def commit(self, definition: Chaincode, approvals: Sequence[str], servers: Mapping[str, str]) -> list[Step]:
-        """The commit and the first call on one channel. `servers` are steps by organization."""
+        """Return the steps that commit and initialize a chaincode on one channel.
+
+        `servers` maps organizations to step IDs.
+        """
         members = self.members(definition)
         committer = find_organization(self.network, definition.organizations[0])
         releases = releases_of(self.network, committer)[definition.name]
         authorities = [self.authority(o, committer) for o in members if o.name != committer.name]
         running = tuple(servers[member.name] for member in members if member.name in servers)
-        # an image may not start, and must then not become the channel's definition
+        # wait for the servers, so that an image that fails to start never becomes the channel's definition
         needs = (*approvals, *(authority.id for authority in authorities), *running)
         planned: list[Step] = [*authorities]
         for release in (*releases["commit"], *releases.get("invoke", ())):
@@ -178,10 +187,10 @@ class Chaincodes(FabricView):
                 needs = (planned[-1].id, *running)
         return planned
 
-    # ------------------------------------------------------------ inputs of Jobs
+    # ------------------------------------------------------------ Job inputs
 
     def credentials(self, organization: Organization, chaincode: Chaincode) -> SecretStep | None:
-        """The password for the source repository, in each namespace with Jobs that read it."""
+        """Return the step that stores the Git password for an organization's Jobs, or None if there is no password."""
         repository = chaincode.repository
         if repository is None or repository.password is None:
             return None
@@ -189,8 +198,10 @@ class Chaincodes(FabricView):
         return release_steps.secret_step(self.network, organization, f"chaincode-{chaincode.name}-git", data)
 
     def material(self, organization: Organization, peer: str, *more: Object) -> list[Object]:
-        """Sources of the Jobs' volume: the administrator's MSP and the orderers' CA certificate, at the paths in
-        their environment."""
+        """Return the projected volume sources that a chaincode Job needs, followed by `more`.
+
+        These are the admin MSP and the orderers' CA certificate, at the paths that the Job's environment refers to.
+        """
         orderers = self.orderer_ca_map(organization, peer)
         return [
             {"secret": {"name": "admin-msp", "items": list_admin_msp_items("admin/msp/")}},
@@ -199,7 +210,10 @@ class Chaincodes(FabricView):
         ]
 
     def common_values(self, organization: Organization, peer: str) -> dict[str, object]:
-        """The values that all Jobs at a peer have in common. Their steps share these trees, so nobody may change them."""
+        """Return the values that all Jobs for a peer have in common.
+
+        The result is shared between steps, so don't modify it.
+        """
         if (organization.name, peer) not in self._common_values:
             namespace = self.namespace(organization)
             version = chart_version(self.network)
@@ -226,12 +240,12 @@ class Chaincodes(FabricView):
     def values(
         self, organization: Organization, chaincode: Chaincode, peer: str, about: Mapping[str, object]
     ) -> dict[str, Any]:
-        """The values of a Job. `about` describes the chaincode."""
+        """Return the values for a chaincode Job. `about` is merged into the ``chaincode`` section."""
         described = {"name": chaincode.name, "version": chaincode.version, **about}
         return {**self.common_values(organization, peer), "chaincode": described}
 
     def account(self) -> dict[str, str]:
-        """These charts have the ServiceAccount's settings below `vault`."""
+        """Return the ServiceAccount settings, which the chaincode charts expect under `vault`."""
         registry = self.network.registry
         return {"serviceaccountname": ACCOUNT, "imagesecretname": "" if registry is None else registry.pull_secret}
 
@@ -244,10 +258,10 @@ class Chaincodes(FabricView):
         needs: Sequence[str],
         **more: Any,
     ) -> ReleaseStep:
-        """The step of a release.
+        """Return the step for a chaincode release.
 
-        The charts name their objects after the chaincode and the peer, so all organizations have the same objects, each in
-        its namespace.
+        The charts name their objects after the chaincode and the peer, so every organization gets the same objects in
+        its own namespace.
         """
         traits = {
             table.FROM_FOLDER: chaincode.source is not None,
@@ -271,7 +285,7 @@ class Chaincodes(FabricView):
     # ------------------------------------------------------------ releases
 
     def package(self, organization: Organization, chaincode: Chaincode) -> Package:
-        """The package with the server's address, for the peers of an organization."""
+        """Return the package that points an organization's peers to the chaincode server."""
         cluster_address = (
             f"cc-{chaincode.name}.{self.namespace(organization)}.{choose_service_suffix(self.network)}:7052"
         )
@@ -286,8 +300,10 @@ class Chaincodes(FabricView):
         before: list[ReleaseStep],
         secret: SecretStep | None,
     ) -> ReleaseStep:
-        """Install the package on one peer. If it is built from source, the first peer's Job builds it, and those of
-        other peers fetch it from there."""
+        """Return the step that installs the package on one peer.
+
+        If the package is built from source, the first peer's Job builds it and the other Jobs fetch it from that peer.
+        """
         peer = release.peer or "peer0"
         needs = [self.step_id(organization, peer)]
         more: list[Object] = []
@@ -296,7 +312,7 @@ class Chaincodes(FabricView):
             package = base64.b64encode(self.package(organization, chaincode).content).decode()
             values = self.values(organization, chaincode, peer, {})
             values["global"] = {**values["global"], "package": package}
-            del values["orderer"]  # the one chart of the five that does not read it
+            del values["orderer"]  # of the five charts, only this one doesn't read it
         else:
             if secret is not None:
                 needs.append(secret.id)
@@ -321,7 +337,7 @@ class Chaincodes(FabricView):
         return self.plan_release(organization, chaincode, release, values, needs, stores_in=stores)
 
     def server(self, organization: Organization, chaincode: Chaincode, release: NamedRelease) -> ReleaseStep:
-        """The chaincode server. It gets the id of its package."""
+        """Return the step for the chaincode server, which is configured with its package ID."""
         version = chart_version(self.network)
         image = chaincode.server_image
         placed = shared_chart_values.placement_values(self.network)
@@ -346,7 +362,7 @@ class Chaincodes(FabricView):
         return exempt_from_mirror(step, image) if image and chaincode.source else step
 
     def definition(self, chaincode: Chaincode) -> dict[str, object]:
-        """The definition that all organizations must approve."""
+        """Return the values for the chaincode definition that all organizations must approve."""
         policy = chaincode.endorsement
         private_data: dict[str, object] = {"enabled": bool(chaincode.collections)}
         if chaincode.collections:
@@ -355,7 +371,7 @@ class Chaincodes(FabricView):
         return {
             "sequence": chaincode.sequence,
             "initrequired": chaincode.init is not None,
-            # the script evaluates it, so the parentheses need quotes
+            # the script evaluates this value, so the parentheses must be quoted
             "endorsementpolicies": f'\\"{policy}\\"' if policy else "",
             "pdc": private_data,
         }
@@ -363,12 +379,12 @@ class Chaincodes(FabricView):
     def approve(
         self, organization: Organization, chaincode: Chaincode, release: NamedRelease, installs: list[ReleaseStep]
     ) -> ReleaseStep:
-        """The approval of an organization, after its first peer has joined the channel and installed the package."""
+        """Return an organization's approval step, which waits for the installs and its first peer's channel join."""
         peer = release.peer or "peer0"
         channel = release.channel or ""
         values = self.values(organization, chaincode, peer, self.definition(chaincode))
         values["channel"] = _describe_channel(chaincode, channel)
-        # the one chart of the five that does not read `metadata.network`
+        # of the five charts, only this one doesn't read `metadata.network`
         values["metadata"] = {key: item for key, item in values["metadata"].items() if key != "network"}
         joins = self.of_role(organization, "join")
         join = next(join for join in joins if (join.peer, join.channel) == (peer, channel))
@@ -376,7 +392,7 @@ class Chaincodes(FabricView):
         return self.plan_release(organization, chaincode, release, values, needs)
 
     def authority(self, source: Organization, target: Organization) -> HandoffStep:
-        """The TLS CA certificate of another organization, for the connection to its peer."""
+        """Return the handoff that gives `target` the TLS CA certificate it needs to connect to the peer of `source`."""
         key = (source.name, target.name)
         if key not in self._authorities:
             name = f"{source.name}-endorser-ca"
@@ -387,12 +403,14 @@ class Chaincodes(FabricView):
         return self._authorities[key]
 
     def endorser(self, member: Organization) -> str:
-        """The address of an organization's endorsing peer."""
+        """Return the address of an organization's endorsing peer."""
         return self.address(member, self.of_role(member, "peer")[0].name, 7051)
 
     def endorser_authorities(self, committer: Organization, members: Iterable[Organization]) -> Sequence[Object]:
-        """Sources of a volume with the members' TLS CA certificates, as far as the committer's namespace has them
-        (`authority`)."""
+        """Return the projected volume sources for the members' TLS CA certificates in the committer's namespace.
+
+        The other members' certificates are copied there by `authority`.
+        """
         sources = []
         for member in members:
             items = [{"key": "tlscacerts", "path": f"endorsers/{member.name}/msp/cacerts/ca.crt"}]
@@ -410,11 +428,11 @@ class Chaincodes(FabricView):
         members: list[Organization],
         needs: tuple[str, ...],
     ) -> ReleaseStep:
-        """The commit and the first call, which are sent to a peer of every participating organization."""
+        """Return the commit or initialization step, which is sent to one peer of every participating organization."""
         peer = release.peer or "peer0"
         channel = release.channel or ""
         if release.chart == "fabric-chaincode-invoke":
-            # without endorsementpolicies, because the script would build an invalid command from them
+            # omit endorsementpolicies, because the script would build an invalid command from it
             chaincode_settings: dict[str, object] = {"invokearguments": invoke_arguments(chaincode.init)}
         else:
             chaincode_settings = self.definition(chaincode)

@@ -1,12 +1,13 @@
-"""Steps for organizations and orderers that join or leave an existing channel, and for a channel's batch settings.
+"""Plan the channel updates that add or remove organizations and orderers, or change a channel's batch settings.
 
-A new organization describes itself with a release of Bevel's fabric-genesis in its own namespace, which creates only
-its part of a configuration (``<org>-new-data``). The first signer gets this part, and each signer passes the update
-to the next. Then the new peers join. A new orderer joins as a follower first, and an update makes it a consenter, one
-orderer at a time. `channel_members` defines the signers. An organization that leaves the network signs with a last Job,
-which is removed with its namespace.
+A new organization installs Bevel's fabric-genesis chart in its own namespace, just to generate its part of the
+configuration (``<org>-new-data``). That part goes to the first signer, and each signer passes the update on to the
+next. The new peers join afterwards. `channel_members` chooses the signers.
 
-A new channel also gets its batch settings by an update, so that one mechanism serves new and running channels.
+New orderers join as followers and are then made consenters, one update at a time. An organization that leaves the
+network signs with a final Job, which is removed along with its namespace.
+
+New channels also get their batch settings through an update, so that new and running channels use the same mechanism.
 """
 
 from __future__ import annotations
@@ -32,32 +33,32 @@ from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id,
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
 
-#: the release that describes an organization
+#: the release that generates a new organization's definition
 DEFINITION = "definition"
 CREATION_CHARTS = ("fabric-osnadmin-channel-create", "fabric-channel-create")
 
 
 @dataclass(frozen=True, slots=True)
 class BatchUpdate(Update):
-    """An update of a channel's batch settings. It needs no record, because its number follows from the settings."""
+    """An update of a channel's batch settings. It is not recorded, because its number is derived from the settings."""
 
     batch: Batch = Batch()  # noqa: RUF009 - immutable
 
 
 @dataclass(frozen=True, slots=True)
 class Signatures(FabricView):
-    """Plans the Jobs that make, sign and submit an update."""
+    """Plans the Jobs that create, sign and submit a channel update."""
 
     def organization(self, name: str) -> Organization | None:
-        """The organization with this name, if it is still in the network."""
+        """Return the organization with this name, or None if it is no longer in the network."""
         return next((o for o in self.network.organizations if o.name == name), None)
 
     def find_member(self, update: Update) -> str:
-        """The MSP id of the update's organization."""
+        """Return the MSP ID of the organization that the update affects."""
         return find_msp_id(list_stated_ids(self.network), update.organization)
 
     def signers(self, update: Update) -> tuple[Organization, ...]:
-        """The signers that are still in the network."""
+        """Return the update's signers that are still in the network."""
         organizations = (self.organization(name) for name in update.signers)
         return tuple(o for o in organizations if o is not None)
 
@@ -70,9 +71,9 @@ class Signatures(FabricView):
         *,
         is_leaving: bool = False,
     ) -> list[Step]:
-        """The Jobs of all signers, and the handoffs between them. The last step submits the update.
+        """Return the steps for all signers' Jobs and the handoffs between them. The last step submits the update.
 
-        `is_leaving`: the owner of the update's orderer leaves the network.
+        `is_leaving` means that the organization that owns the update's orderer is leaving the network.
         """
         if update.joins and not self._has_newcomer(update):
             return []
@@ -101,20 +102,23 @@ class Signatures(FabricView):
                 needs.append(steps[-1].id)
                 anchor = self.of_role(newcomer, "peer")[0].name
                 values |= {"definition": name, "anchor": self.address(newcomer, anchor, 7051)}
-            steps.append(self._signing_step(update, signer, values, needs))
+            steps.append(self._plan_signing_step(update, signer, values, needs))
         return steps
 
     def _has_newcomer(self, update: Update) -> bool:
-        """An organization can have left again without an update, and an orderer without a majority to say so."""
+        """Return whether the joining organization or orderer is still in the network.
+
+        It may have left again without an update: an orderer does so when there is no majority to sign its removal.
+        """
         owner = self.organization(update.organization)
         if owner is None:
             return False
         return not update.orderer or any(release.name == update.orderer for release in self.of_role(owner, "orderer"))
 
     def _list_own_needs(self, update: Update, signer: Organization, *, makes: bool) -> list[str]:
-        """The steps of the signer's organization that its Job needs for this kind of update."""
+        """Return the IDs of the signer's own steps that its Job must wait for."""
         if isinstance(update, BatchUpdate):
-            # a peer can only join when the channel has a leader, which the update needs, too
+            # the update needs a leader, and a successful peer join proves that the channel has one
             joins = self.of_role(signer, "join")
             return [self.step_id(signer, join.name) for join in joins if join.channel == update.channel]
         if makes and update.orderer and update.joins:
@@ -122,7 +126,7 @@ class Signatures(FabricView):
         return []
 
     def _describe_change(self, update: Update, *, is_leaving: bool) -> dict[str, object]:
-        """The values for batch settings, or for an orderer and the place of its certificate in its owner's namespace."""
+        """Return the chart values for the change: the batch settings, or the orderer and its certificate Secret."""
         if isinstance(update, BatchUpdate):
             return {"batch": _format_batch(update.batch)}
         if update.orderer and is_leaving:
@@ -135,7 +139,7 @@ class Signatures(FabricView):
             **({"certificate": f"{update.orderer}-tls"} if update.joins else {}),
         }
 
-    def _signing_step(
+    def _plan_signing_step(
         self, update: Update, signer: Organization, update_values: dict[str, object], needs: Sequence[str]
     ) -> ReleaseStep:
         peer = [*self.of_role(signer, "peer"), *self.of_role(signer, "orderer")][0].name
@@ -167,7 +171,7 @@ class Signatures(FabricView):
         return adapt_containers(self.network, step)
 
     def _hand_over_update(self, update: Update, source: Organization, target: Organization, need: str) -> HandoffStep:
-        """Copy the update with its signatures to the next signer."""
+        """Return the handoff that copies the partly signed update to the next signer."""
         name = update.release
         key = channel_update_chart.UPDATE_KEY
         handoff = self.copy_to_namespace("update", source, ("ConfigMap", name), target, name, need, key)
@@ -176,22 +180,22 @@ class Signatures(FabricView):
 
 @dataclass(frozen=True, slots=True)
 class Updates(Signatures):
-    """Plans the updates of a network with a past, after all other steps."""
+    """Plans the channel updates of an existing network, once all other steps are planned."""
 
     past: PermanentFacts
 
     def find_member(self, update: Update) -> str:
-        """The record also has the ids of organizations that have left."""
+        """Return the MSP ID of the affected organization, falling back to the record if it has left the network."""
         return find_msp_id({**channels_of(self.past).msp_ids, **list_stated_ids(self.network)}, update.organization)
 
     @property
     def updates(self) -> list[Update]:
-        """The updates of the preset's channels."""
+        """The recorded updates for the channels that are in the preset."""
         names = {channel.name for channel in channels(self.network)}
         return [update for update in channels_of(self.past).updates if update.channel in names]
 
     def steps(self, planned: Sequence[Step]) -> list[Step]:
-        """`planned` without unnecessary steps of new members, and with the updates that add and remove members."""
+        """Return `planned` plus the steps that add and remove members, and minus the steps that new members don't need."""
         joins = self.joins()
         steps_by_id: dict[str, Step] = {}
         for step in planned:
@@ -210,7 +214,7 @@ class Updates(Signatures):
         ]
 
     def _plan_updates(self, planned: Sequence[Step]) -> tuple[list[Step], dict[str, str]]:
-        """The steps of all updates, and by channel the last step that removes an organization."""
+        """Return the steps of all updates, and the ID of each channel's last step that removes an organization."""
         definitions = self._define_newcomers()
         all_steps: list[Step] = [*definitions.values()]
         previous: dict[str, str] = {}
@@ -230,7 +234,7 @@ class Updates(Signatures):
         return all_steps, removals
 
     def _define_newcomers(self) -> dict[str, ReleaseStep]:
-        """The definition of each organization that has joined a channel after its creation, by name."""
+        """Return the definition step of each organization that joined a channel after its creation, keyed by name."""
         definitions = {}
         for update in self.updates:
             newcomer = self.organization(update.organization)
@@ -241,7 +245,7 @@ class Updates(Signatures):
         return definitions
 
     def joins(self) -> dict[str, str]:
-        """The joins of new members' peers, each with the step that adds the organization."""
+        """Map the ID of each new member's join step to the ID of the step that adds its organization to the channel."""
         joins = {}
         for update in self.updates:
             newcomer = self.organization(update.organization)
@@ -254,12 +258,15 @@ class Updates(Signatures):
         return joins
 
     def definition(self, organization: Organization) -> ReleaseStep:
-        """Bevel's genesis chart without channels and with one new organization: ``configtxgen -printOrg``."""
+        """Return the step that generates a new organization's definition with ``configtxgen -printOrg``.
+
+        It installs Bevel's genesis chart with just that organization and no channels.
+        """
         peers = self.of_role(organization, "peer")
         values = {
             "global": self.globals(organization),
             "organizations": [{"name": organization.name, **self.describe_nodes(organization, "peer")}],
-            # without orderers, so the settings for consensus are not used
+            # there are no orderers, so the consensus settings are unused
             "consensus": "none",
             "channels": [],
             "add_new_org": True,
@@ -275,19 +282,22 @@ class Updates(Signatures):
             (self.step_id(organization, peers[0].name),),
             produces=(Produced(ref, (name,), keep=True),),
             once=True,
-            about=f"it describes {organization.name} for the channels that it joins",
+            about=f"it generates the definition that {organization.name} needs to join channels",
         )
 
 
 def _list_creations(planned: Sequence[Step], channel: str) -> list[str]:
-    """The ids of the releases that create a channel."""
+    """Return the step IDs of the releases that create a channel."""
     releases = (step for step in planned if isinstance(step, ReleaseStep))
     return [step.id for step in releases if step.release == channel and step.chart in CREATION_CHARTS]
 
 
 def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
-    """Approvals and batch settings need a majority of those who stay. A collection's next holder must also not get the
-    private data of those who leave. `removals` has the last step that removes an organization, by channel."""
+    """Make an approval or batch update wait until the departing organizations have been removed from its channel.
+
+    Both need a majority of the remaining members, and a collection's new holder must not receive the private data of
+    those who leave. `removals` maps each channel to its last step that removes an organization.
+    """
     if not isinstance(step, ReleaseStep):
         return step
     channel = ""
@@ -299,7 +309,7 @@ def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
 
 
 def _drop_missing_needs(step: Step, planned_ids: Container[str], past: PermanentFacts) -> Step:
-    """The namespace and the nodes of an organization that leaves exist, but are not in the plan."""
+    """Drop dependencies on a departing organization's namespace and nodes, which exist but are not in the plan."""
     places = [(one.cluster, namespace_of(past.applied, one)) for one, _ in past.leaving]
     prefixes = tuple(release_id(*place, "") for place in places)
     namespaces = {namespace_id(*place) for place in places}
@@ -308,29 +318,34 @@ def _drop_missing_needs(step: Step, planned_ids: Container[str], past: Permanent
 
 
 def join_after_update(step: ReleaseStep, admitted: str) -> ReleaseStep:
-    """A new member's peer joins after the update that adds its organization. The update contains the anchor peer, so
-    the join needs none of the genesis' transactions (2.2) and sets no anchor."""
+    """Make a new member's join step wait for the update that adds its organization.
+
+    The update already sets the anchor peer, so the join doesn't set it and doesn't need the genesis Job's transactions
+    (2.2).
+    """
     needs = (*(need for need in step.needs if not need.startswith("handoff/anchor-tx/")), admitted)
     return revise_step(replace(step, needs=needs, files=()), {"peer": {"addnewOrgValue": True}})
 
 
 def describe_update(update: Update) -> str:
-    """What an update does and who signs it."""
+    """Describe what an update does and who signs it, for display in the plan."""
+    signers = ", ".join(update.signers)
     if isinstance(update, BatchUpdate):
         settings = ", ".join(f"{name} {value}" for name, value in update.batch if value is not None)
-        return f"channel {update.channel} gets the batch settings {settings}, signed by {', '.join(update.signers)}"
-    subject = f"{update.orderer} of {update.organization}" if update.orderer else update.organization
-    group = "the orderers of" if update.orderer else "channel"
-    return f"{subject} {'joins' if update.joins else 'leaves'} {group} {update.channel}, signed by {', '.join(update.signers)}"
+        return f"channel {update.channel} gets the batch settings {settings}, signed by {signers}"
+    verb = "joins" if update.joins else "leaves"
+    if update.orderer:
+        return f"{update.organization}/{update.orderer} {verb} the orderers of {update.channel}, signed by {signers}"
+    return f"{update.organization} {verb} channel {update.channel}, signed by {signers}"
 
 
 def add_update_steps(network: Network, past: PermanentFacts, planned: Sequence[Step]) -> list[Step]:
-    """`planned` with the updates of the channels' members."""
+    """Return `planned` with the steps for the channels' membership updates added."""
     return Updates(network, past).steps(planned) if channels_of(past).updates else list(planned)
 
 
 def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:
-    """The steps that give the channels their batch settings. A majority of the organizations with orderers signs."""
+    """Return the steps that apply the channels' batch settings, signed by a majority of the orderer organizations."""
     signatures = Signatures(network)
     owners = tuple(organization.name for organization in signatures.orderers)
     signers = owners[: count_majority(len(owners))]
@@ -338,7 +353,7 @@ def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:
     for channel in channels(network):
         if channel.batch is None or channel.batch == Batch():
             continue
-        # above the numbers of other updates
+        # high enough not to collide with the numbers of other updates
         number = 10**7 + zlib.crc32(_format_batch(channel.batch).encode()) % (9 * 10**7)
         update = BatchUpdate(channel.name, number, signers[0], joins=False, signers=signers, batch=channel.batch)
         steps += signatures.update(update, None, planned, None)
@@ -346,7 +361,7 @@ def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:
 
 
 def _format_batch(batch: Batch) -> str:
-    """The stated settings as JSON, in the form of the group Orderer in a channel's configuration."""
+    """Format the specified batch settings as JSON, structured like the Orderer group of a channel's configuration."""
     size = {
         "max_message_count": batch.max_messages,
         "preferred_max_bytes": batch.preferred_kib and batch.preferred_kib * 1024,

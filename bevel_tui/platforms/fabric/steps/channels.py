@@ -1,4 +1,4 @@
-"""Steps for the channels of a Fabric network: genesis, creation, and the joining of peers."""
+"""Plan the steps that generate a Fabric network's genesis blocks, create its channels, and join the peers to them."""
 
 from __future__ import annotations
 
@@ -23,14 +23,13 @@ SYSCHANNEL = "syschannel-genesis"
 
 @dataclass(frozen=True, slots=True)
 class ChannelPlanner(FabricView):
-    """Plans the channels' steps after those of all organizations."""
+    """Plans the channel steps, which follow the steps of all organizations."""
 
     def msp_handoffs(self, genesis: str) -> Iterator[HandoffStep]:
-        """Copy the other organizations' public MSPs, their configurations and their orderers' certificates to the
-        genesis release.
+        """Yield the handoffs that give the genesis Job the other organizations' public MSPs and orderer certificates.
 
-        The copies are frozen, because the genesis Job runs only once. A renewed certificate must not require its
-        reinstallation.
+        The MSP configurations are copied too. All copies are frozen, because the genesis Job only runs once and must
+        not be reinstalled when a certificate is renewed.
         """
 
         def hand_over(
@@ -72,8 +71,11 @@ class ChannelPlanner(FabricView):
         return planned
 
     def genesis(self, release: NamedRelease, handoffs: tuple[HandoffStep, ...]) -> ReleaseStep:
-        """One Job creates the first block of every channel (2.5), or the system channel's block and the transactions
-        that create the other channels (2.2). It needs the certificates of all nodes."""
+        """Return the step for the genesis Job, which needs the certificates of all nodes.
+
+        The Job generates every channel's genesis block (2.5), or the system channel's block and the transactions that
+        create the other channels (2.2).
+        """
         needs = [self.step_id(self.founder, node.name) for node in self.list_nodes(self.founder)]
         orderer_owners = [organization.name for organization in self.orderers]
         values = {
@@ -89,7 +91,7 @@ class ChannelPlanner(FabricView):
                 }
                 for channel in channels(self.network)
             ],
-            # the genesis block is kept as long as the orderers' ledgers
+            # the genesis block must be retained for as long as the orderers' ledgers exist
             "settings": {"generateGenesis": True, "removeConfigMapOnDelete": False},
         }
         namespace = self.namespace(self.founder)
@@ -97,7 +99,7 @@ class ChannelPlanner(FabricView):
             Produced(ObjectRef("v1", "ConfigMap", name, namespace), (f"{name}_base64",), keep=True)
             for name in self.artifacts()
         )
-        foreign = any(name != self.founder.name for name in orderer_owners)
+        has_foreign_orderers = any(name != self.founder.name for name in orderer_owners)
         return self.release(
             self.founder,
             release,
@@ -105,18 +107,18 @@ class ChannelPlanner(FabricView):
             (*needs, *(handoff.id for handoff in handoffs)),
             files=tuple(h.target_file for h in handoffs if h.target_file),
             produces=products,
-            traits={table.MAKES_BLOCKS: True, table.FOREIGN_ORDERERS: foreign},
+            traits={table.MAKES_BLOCKS: True, table.FOREIGN_ORDERERS: has_foreign_orderers},
             awaits=self.orderer_sets(self.founder) if self.syschannel else (),
         )
 
     def _describe_organizations(self) -> Iterator[dict[str, object]]:
         for organization in self.network.organizations:
             nodes = self.describe_nodes(organization, "orderer") | self.describe_nodes(organization, "peer")
-            if nodes:  # without nodes, the Job would use the founder's certificates
+            if nodes:  # for an organization without nodes, the Job would use the founder's certificates
                 yield {"name": organization.name, **nodes}
 
     def artifacts(self) -> list[str]:
-        """The names of the ConfigMaps that the genesis Job creates, each with the key ``<name>_base64``."""
+        """Return the names of the ConfigMaps that the genesis Job creates. Each has the key ``<name>_base64``."""
         if not self.syschannel:
             return [f"{channel.name}-genesis" for channel in channels(self.network)]
         map_names = [SYSCHANNEL]
@@ -128,8 +130,11 @@ class ChannelPlanner(FabricView):
     # ------------------------------------------------------------ 2.5: orderers join channels
 
     def joined(self, channel: Channel, genesis: ReleaseStep) -> list[Step]:
-        """Let the orderers join a channel through their admin port, which is reachable only inside their cluster.
-        Each orderer organization therefore has a release, named after the channel."""
+        """Return the steps that join the orderers to a channel.
+
+        The orderers' admin port is only reachable inside their cluster, so each orderer organization has its own
+        release, named after the channel.
+        """
         planned: list[Step] = []
         for organization in self.orderers:
             release = next(r for r in self.of_role(organization, "channel") if r.name == channel.name)
@@ -152,7 +157,7 @@ class ChannelPlanner(FabricView):
         return planned
 
     def copied(self, what: str, name: str, target: Organization, genesis: ReleaseStep) -> HandoffStep:
-        """Copy a ConfigMap of the genesis Job to another organization's namespace, with the same name."""
+        """Return a handoff that copies a ConfigMap from the genesis Job to another organization, keeping its name."""
         ref = ("ConfigMap", name)
         key = f"{name}_base64"
         return replace(self.copy_to_namespace(what, self.founder, ref, target, name, genesis.id, key), policy="frozen")
@@ -160,7 +165,7 @@ class ChannelPlanner(FabricView):
     def hand_over_transaction(
         self, what: str, name: str, target: Organization, release: str, file: str, genesis: ReleaseStep
     ) -> HandoffStep:
-        """2.2: copy the transaction in a ConfigMap of the genesis Job to a chart file of the release that sends it."""
+        """Return a handoff that copies a generated transaction to a chart file of the release that sends it (2.2)."""
         ref = ("ConfigMap", name)
         key = f"{name}_base64"
         return self.handoff(what, self.founder, ref, target, release, file, genesis.id, key=key, policy="frozen")
@@ -168,7 +173,7 @@ class ChannelPlanner(FabricView):
     # ------------------------------------------------------------ 2.2: a peer creates channels
 
     def system_blocks(self, genesis: ReleaseStep) -> tuple[HandoffStep, ...]:
-        """Copy the system channel's genesis block to the other organizations with orderers, which wait for it."""
+        """Return the handoffs that copy the system channel's genesis block to the other waiting orderers."""
         return tuple(
             self.copied("system-block", SYSCHANNEL, organization, genesis)
             for organization in self.orderers
@@ -176,7 +181,7 @@ class ChannelPlanner(FabricView):
         )
 
     def created(self, channel: Channel, genesis: ReleaseStep, blocks: tuple[HandoffStep, ...]) -> list[Step]:
-        """Create a channel: the creator's first peer sends the transaction."""
+        """Return the steps that create a channel by sending the creation transaction from the creator's first peer."""
         creator = find_organization(self.network, str(channel.creator))
         release = next(r for r in self.of_role(creator, "channel") if r.name == channel.name)
         peer = self.of_role(creator, "peer")[0].name
@@ -202,8 +207,11 @@ class ChannelPlanner(FabricView):
     def join(
         self, organization: Organization, release: NamedRelease, genesis: ReleaseStep, made: tuple[str, ...]
     ) -> list[Step]:
-        """Let a peer join a channel. Each organization's first peer becomes its anchor peer, in 2.2 with a
-        transaction from the genesis Job."""
+        """Return the steps that join a peer to a channel.
+
+        Each organization's first peer becomes its anchor peer. In Fabric 2.2, this takes a transaction from the genesis
+        Job.
+        """
         peer = release.peer or "peer0"
         channel = release.channel or ""
         anchor = peer == self.of_role(organization, "peer")[0].name
@@ -230,7 +238,7 @@ class ChannelPlanner(FabricView):
             handoffs.append(handoff)
             needs.append(handoff.id)
             files.append(file)
-        # the genesis release waits for the founder's orderers
+        # the genesis release already waits for the founder's orderers
         awaits_orderers = self.syschannel and organization.name != self.founder.name
         has_anchor_container = anchor and not self.syschannel
         anchor_job = ObjectRef("batch/v1", "Job", f"anchorpeer-{release.name}", self.namespace(organization))

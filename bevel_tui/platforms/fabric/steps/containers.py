@@ -1,6 +1,7 @@
-"""What changes in the containers of the Fabric charts: images, programs, writable folders, probes and the state database.
+"""Adapt the containers in the Fabric charts: their images, tools, writable folders, probes and state database.
 
-`FabricView.release` applies it to every release. A network with Bevel's images and defaults gets no change.
+`FabricView.release` applies these changes to every release. Networks with Bevel's images and defaults are left
+unchanged.
 """
 
 from __future__ import annotations
@@ -28,18 +29,19 @@ _FABRIC_TOOLS = ContainerChange(
     image=images.FABRIC_TOOLS_IMAGE, needs_bash=True, env=_HOME, writes_to_working_folder=True
 )
 _CA = ContainerChange(image=images.CA_IMAGE, needs_bash=True, env={**_HOME, "FABRIC_CA_HOME": f"{TEMPORARY_FOLDER}/ca"})
-#: Its scripts are mounted below /root, which only root can enter. With Vault, they write to the other folders.
+#: The enrolment scripts are mounted under /root, which only root can enter. With Vault, they also write to the other
+#: folders.
 _ENROLMENT = ContainerChange(
     programs=("kubectl", "jq", "curl"), folders=("/root", "/formatcertificate", "/scripts/orderer", "/scripts/peer")
 )
 _FOR_ALL: Changes = {BEVEL_ALPINE: WITH_TOOLS, images.BEVEL_TOOLS: _FABRIC_TOOLS}
 _FOR_NODES: Changes = {**_FOR_ALL, images.BEVEL_CA: _CA, "generate-certs": _ENROLMENT}
-#: by chart: the changes for the makers' tools. Other charts get `_FOR_ALL`
-_WITH_MAKERS_TOOLS: dict[str, Changes] = {
+#: the changes that the upstream tools images need, by chart. Charts that are not listed get `_FOR_ALL`
+_WITH_UPSTREAM_TOOLS: dict[str, Changes] = {
     "fabric-ca-server": {
         BEVEL_ALPINE: WITH_TOOLS,
         images.BEVEL_CA: _CA,
-        # it needs openssl
+        # this container needs openssl
         "ca-certs-init": ContainerChange(image=images.FABRIC_TOOLS_IMAGE, needs_bash=True, programs=("kubectl",)),
     },
     "fabric-orderernode": {**_FOR_NODES, "kafka-healthcheck": _REMOVED},
@@ -60,14 +62,15 @@ _WITH_MAKERS_TOOLS: dict[str, Changes] = {
         "couchdb": ContainerChange(image=images.COUCHDB_IMAGE, env=_HOME),
         "fabric-console": ContainerChange(image=images.CONSOLE_IMAGE),
     },
-    "fabric-external-chaincode": {},  # the user's image
+    "fabric-external-chaincode": {},  # runs the user's own image
 }
 
 
 def has_grpc_web(network: Network) -> bool:
-    """Whether orderers and peers have the gRPC-Web proxy. Only a console needs it.
+    """Return whether the orderers and peers run the gRPC-Web proxy, which only the console needs.
 
-    Its image has no version and exists only for amd64, like Bevel's own. A network with those keeps its endpoints.
+    Like Bevel's own images, the proxy's image is amd64-only, and it has no version tags. Networks that use Bevel's
+    images keep the proxy and its endpoints.
     """
     if not (network.has_current_defaults and images.has_makers_nodes(network)):
         return True
@@ -75,13 +78,16 @@ def has_grpc_web(network: Network) -> bool:
 
 
 def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
-    """Return the step with the network's images and state database. A Job that has finished with Bevel's images is not repeated."""
+    """Return the step adapted to the network's images and state database.
+
+    A Job that has already completed with Bevel's images is not rerun.
+    """
     traits = {
         table.MAKERS_TOOLS: images.has_makers_tools(network),
         table.MAKERS_NODES: images.has_makers_nodes(network),
         table.WITHOUT_GRPC_WEB: not has_grpc_web(network),
     }
-    changes = _WITH_MAKERS_TOOLS.get(step.chart, _FOR_ALL) if traits[table.MAKERS_TOOLS] else {}
+    changes = _WITH_UPSTREAM_TOOLS.get(step.chart, _FOR_ALL) if traits[table.MAKERS_TOOLS] else {}
     if step.chart == "fabric-ca-server" and network.has_current_defaults:
         changes = {**changes, "ca": ContainerChange(readiness=_build_probe())}
     elif step.chart == "fabric-orderernode":
@@ -93,14 +99,14 @@ def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
     return upgrade_containers(step, changes, select_patches(table.WITH_CONTAINERS.get(step.chart, ()), traits))
 
 
-def _choose_node_image(network: Network, program: str) -> str | None:
+def _choose_node_image(network: Network, component: str) -> str | None:
     if not images.has_makers_nodes(network):
         return None
-    return f"{images.MAKERS_PREFIX}{program}:{images.read_version(network)}"
+    return f"{images.MAKERS_PREFIX}{component}:{images.read_version(network)}"
 
 
 def _build_probe(path: str = "/healthz", period: int = 1) -> Object:
-    """A request to the operations service. A connection to the gRPC port would put a TLS error into the log each time."""
+    """Build an HTTP probe for the operations service. Probing the gRPC port would log a TLS error every time."""
     return {
         "httpGet": {"path": path, "port": 9443},
         "periodSeconds": period,
@@ -114,7 +120,9 @@ def _change_orderer(network: Network) -> Changes:
         return {}
     orderer = ContainerChange(
         image=_choose_node_image(network, "orderer"),
-        folders=("/var/hyperledger/orderer",),  # its command writes the system channel's block there, or an empty file
+        folders=(
+            "/var/hyperledger/orderer",
+        ),  # the start command writes the system channel's block, or an empty file, here
         readiness=_build_probe() if network.has_current_defaults else None,
     )
     return {images.BEVEL_ORDERER: orderer}
@@ -128,13 +136,13 @@ def _change_peer(network: Network, step: ReleaseStep) -> Changes:
         environment = {"PEER_IMAGE": image, "CORE_CHAINCODE_BUILDER": str(_choose_node_image(network, "ccenv"))}
         changes["couchdb"] = ContainerChange(image=images.COUCHDB_IMAGE, env=_HOME)
     elif network.has_current_defaults:
-        environment = {"FABRIC_CFG_PATH": TEMPORARY_FOLDER}  # its script copies the chart's core.yaml there
+        environment = {"FABRIC_CFG_PATH": TEMPORARY_FOLDER}  # the start script copies the chart's core.yaml here
         changes["couchdb"] = ContainerChange(env=_HOME)
     if read_state_database(network) == "leveldb":
         environment["CORE_LEDGER_STATE_STATEDATABASE"] = "goleveldb"
         changes["couchdb"] = _REMOVED
     if environment:
-        # /healthz also asks CouchDB, which logs each request, and Docker, without which a peer still commits blocks
+        # /healthz also checks CouchDB, which logs every request, and Docker, which a peer doesn't need to commit blocks
         probe = _build_probe("/healthz" if patch_names.NO_DOCKER in step.patches else "/version", period=2)
         readiness = probe if network.has_current_defaults else None
         changes[images.BEVEL_PEER] = ContainerChange(image=image, env=environment, readiness=readiness)

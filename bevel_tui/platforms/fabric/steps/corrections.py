@@ -1,6 +1,7 @@
-"""The corrections of Fabric's pods. A running release gets them with its next upgrade, a new one at once.
+"""Corrections for Fabric's pods. New releases get them immediately, and running releases on their next upgrade.
 
-They leave the Jobs of a release as they are, because an upgrade runs a changed Job again. Append new ones at the end.
+Corrections never touch a release's Jobs, because an upgrade reruns any Job that has changed. Add new corrections at the
+end.
 """
 
 from __future__ import annotations
@@ -23,16 +24,16 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep
 
 NEEDED_KEYS = Correction(
-    "fabric-needed-keys", "CouchDB or the gRPC-Web proxy can read the key with which its node signs.", is_security=True
+    "fabric-needed-keys", "CouchDB or the gRPC-Web proxy can read the node's signing key.", is_security=True
 )
-QUIET_LOGS = Correction("fabric-quiet-logs", "Peers log every gRPC event at level debug, and so does the CLI.")
+QUIET_LOGS = Correction("fabric-quiet-logs", "Peers and the CLI log every gRPC event at debug level.")
 COUCHDB_MEMORY = Correction(
     "couchdb-open-files",
-    "CouchDB reserves up to 1.5 GiB of memory on nodes that do not limit open files, such as kind's.",
+    "CouchDB reserves up to 1.5 GiB of memory on Kubernetes nodes with no open files limit, as in kind.",
 )
-COUCHDB_PROBE = Correction("couchdb-probe", "A pod can count as ready although its CouchDB does not listen.")
+COUCHDB_PROBE = Correction("couchdb-probe", "A pod can be reported as ready while its CouchDB is not listening.")
 SERVER_PROBE = Correction(
-    "chaincode-server-probe", "A chaincode's image that does not listen replaces the server that works."
+    "chaincode-server-probe", "A working chaincode server is replaced even if the new one never listens."
 )
 QUICK_FAILOVER = Correction(
     "fabric-quick-failover", "Transactions can fail for more than ten seconds when an orderer or a peer restarts."
@@ -51,10 +52,10 @@ _WITH_TLS_KEY = replace(
     _WITHOUT_KEYS,
     added_mounts=({"name": "certificates", "mountPath": "/certs/tls", "subPath": "tls", "readOnly": True},),
 )
-#: Erlang sizes its table of files and sockets by the limit of open files, unless it gets this option [erts: erl_cmd, +Q]
-_BOUNDED = ContainerChange(env={"ERL_FLAGS": "+Q 65536"})
-#: CouchDB may listen on loopback only, which the kubelet cannot reach. It would log each HTTP request
-_PROBED = ContainerChange(
+#: without this option, Erlang sizes its table of files and sockets to match the open files limit [erts: erl_cmd, +Q]
+_WITH_ERLANG_LIMIT = ContainerChange(env={"ERL_FLAGS": "+Q 65536"})
+#: CouchDB may only listen on loopback, which the kubelet cannot reach, and it would log every HTTP probe
+_WITH_COUCHDB_PROBE = ContainerChange(
     readiness={
         "exec": {"command": ["bash", "-c", ": </dev/tcp/127.0.0.1/5984"]},
         "periodSeconds": 3,
@@ -62,33 +63,35 @@ _PROBED = ContainerChange(
         "failureThreshold": 10,
     }
 )
-#: The operations service starts before the node opens its ledger, and /version needs no database, Docker or other node. So a
-#: node that catches up or waits for CouchDB stays alive [hyperledger/fabric: core/operations/system.go]
-_ANSWERS = {"httpGet": {"path": "/version", "port": 9443}, "timeoutSeconds": 10}
-_SUPERVISED = ContainerChange(
-    # a peer's script may convert its databases first
-    startup={**_ANSWERS, "periodSeconds": 1, "failureThreshold": 3600},
-    liveness={**_ANSWERS, "periodSeconds": 15, "failureThreshold": 8},
+#: The operations service starts before the node opens its ledger, and /version doesn't depend on a database, Docker or
+#: another node. A node that is catching up or waiting for CouchDB therefore stays alive [hyperledger/fabric:
+#: core/operations/system.go]
+_VERSION_PROBE = {"httpGet": {"path": "/version", "port": 9443}, "timeoutSeconds": 10}
+_WITH_LIVENESS = ContainerChange(
+    # a peer's start script may have to convert its databases first
+    startup={**_VERSION_PROBE, "periodSeconds": 1, "failureThreshold": 3600},
+    liveness={**_VERSION_PROBE, "periodSeconds": 15, "failureThreshold": 8},
 )
-#: The console writes to its home, and nothing is known about gRPC-Web's image and those of chaincodes.
+#: The containers that get a read-only root filesystem. The console writes to its home directory, and we know nothing
+#: about the gRPC-Web and chaincode images.
 _READ_ONLY = {
     _CA: (COPY_CONTAINER, "ca-certs-init", SETTING_CONTAINER, "ca"),
     _ORDERER: ("certificates-init", "fabric-orderer"),
     _PEER: ("certificates-init", "couchdb", "cli"),
     _CONSOLE: ("couchdb", "configtxlator"),
 }
-#: the only folder outside its volume to which CouchDB writes [couchdb-docker: 3.4.3/Dockerfile]
+#: the only folder that CouchDB writes to outside its volume [couchdb-docker: 3.4.3/Dockerfile]
 _COUCHDB_SETTINGS = ContainerChange(folders=("/opt/couchdb/etc/local.d",))
 
 
 def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
-    """Return the release of an organization that bevel-tui has deployed, with the corrections of its chart."""
+    """Apply the chart's corrections to a release. Only use this for organizations that bevel-tui deployed."""
     step = _correct_containers(network, step)
     if step.chart not in (_ORDERER, _PEER):
-        # the kubelet cannot reach CouchDB, and can only test the port of a chaincode server, which stays open in a hang
+        # no liveness probe: the kubelet cannot reach CouchDB, and a chaincode server's port stays open even if it hangs
         return step
     container = "fabric-orderer" if step.chart == _ORDERER else step.release
-    step = mark_correction(RESTART_AFTER_HANG, step, correct_containers(step, {container: _SUPERVISED}))
+    step = mark_correction(RESTART_AFTER_HANG, step, correct_containers(step, {container: _WITH_LIVENESS}))
     return mark_correction(ISTIO_PORTS, step, _add_patch(step, OPAQUE_PORTS))
 
 
@@ -101,13 +104,13 @@ def _correct_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
     if step.chart in (_ORDERER, _PEER):
         step = mark_correction(NEEDED_KEYS, step, _withhold_keys(network, step, has_couchdb=has_couchdb))
     if step.chart == _PEER:
-        step = mark_correction(QUIET_LOGS, step, _quieten_logs(step))
+        step = mark_correction(QUIET_LOGS, step, _reduce_logging(step))
     if has_couchdb:
-        step = mark_correction(COUCHDB_MEMORY, step, correct_containers(step, {"couchdb": _BOUNDED}))
-    if not network.has_current_defaults:  # its pods have no probes, and may write wherever root can
+        step = mark_correction(COUCHDB_MEMORY, step, correct_containers(step, {"couchdb": _WITH_ERLANG_LIMIT}))
+    if not network.has_current_defaults:  # such a network's pods have no probes, and may write wherever root can
         return step
     if has_couchdb:
-        step = mark_correction(COUCHDB_PROBE, step, correct_containers(step, {"couchdb": _PROBED}))
+        step = mark_correction(COUCHDB_PROBE, step, correct_containers(step, {"couchdb": _WITH_COUCHDB_PROBE}))
     step = _correct_root(network, step, has_couchdb=has_couchdb)
     if step.chart in (_ORDERER, _PEER) and images.has_makers_nodes(network):
         step = mark_correction(QUICK_FAILOVER, step, _shorten_failover(network, step))
@@ -121,25 +124,32 @@ def _withhold_keys(network: Network, step: ReleaseStep, *, has_couchdb: bool) ->
     return correct_containers(step, changes)
 
 
-def _quieten_logs(step: ReleaseStep) -> ReleaseStep:
+def _reduce_logging(step: ReleaseStep) -> ReleaseStep:
     cli = {"cli": ContainerChange(env={"FABRIC_LOGGING_SPEC": "info"})} if step.values["peer"]["cliEnabled"] else {}
     return correct_containers(_add_patch(step, NO_GRPC_LOG), cli)
 
 
 def _shorten_failover(network: Network, step: ReleaseStep) -> ReleaseStep:
-    """The small size is for trials, in which a quick removal counts for more than a drain."""
+    """Shorten a node's failover timers and delay its shutdown.
+
+    The small size gets no delay, because it is meant for trials, where fast removal matters more than draining
+    connections.
+    """
     if step.chart == _ORDERER:
-        step, size = _add_patch(step, failover.ORDERER_TIMERS), network.pod_settings(step.cluster, "orderer").size
+        step = _add_patch(step, failover.ORDERER_TIMERS)
+        size = network.pod_settings(step.cluster, "orderer").size
         delays = {"fabric-orderer": ContainerChange(stop_delay=failover.ORDERER_STOP_DELAY)}
     else:
-        step, size = _add_patch(step, failover.PEER_TIMERS), network.pod_settings(step.cluster, "peer").size
+        step = _add_patch(step, failover.PEER_TIMERS)
+        size = network.pod_settings(step.cluster, "peer").size
         delays = dict.fromkeys((step.release, "couchdb"), ContainerChange(stop_delay=failover.PEER_STOP_DELAY))
     return step if size == "small" else correct_containers(step, delays)
 
 
 def _correct_root(network: Network, step: ReleaseStep, *, has_couchdb: bool) -> ReleaseStep:
     names = (*_READ_ONLY[step.chart], *([step.release] if step.chart == _PEER else []))
-    # Bevel's image of CouchDB changes its own files, and so does the makers' if it runs as root beside the Docker socket
+    # Bevel's CouchDB image modifies its own files, and so does the upstream image when it runs as root in a pod with
+    # the Docker socket
     if step.chart == _PEER and not (images.has_makers_nodes(network) and NO_DOCKER in step.patches):
         return correct_root(step, [name for name in names if name != "couchdb"])
     return correct_root(step, names, {"couchdb": _COUCHDB_SETTINGS} if has_couchdb else {})

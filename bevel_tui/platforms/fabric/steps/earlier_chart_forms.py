@@ -1,5 +1,7 @@
-"""Forms in which earlier versions of bevel-tui installed the Fabric charts, so that healthy networks are upgraded
-only with a reason."""
+"""The values and patches with which earlier versions of bevel-tui installed the Fabric charts.
+
+Recognizing them avoids upgrading a healthy network without a reason.
+"""
 
 from __future__ import annotations
 
@@ -11,9 +13,9 @@ from bevel_tui.platforms.common.container_changes import CONTAINER_CHANGES, NO_D
 from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.records.steps import EarlierForm
 
-#: patches that are no reason to restart a node or to repeat a finished Job
+#: patches that are not worth restarting a node or rerunning a completed Job for
 _OPTIONAL_PATCHES = frozenset({patch_names.GOSSIP_ENDPOINT, patch_names.NO_JOB_TOKEN})
-#: for each chart, the patches that were added last before these
+#: each chart's most recently added patches, apart from the optional ones
 _NEWEST_PATCHES = frozenset(
     {
         patch_names.KEPT_APPROVAL,
@@ -33,14 +35,14 @@ _LATER_PATCHES = _NEWEST_PATCHES | {
     patch_names.METRICS,
     patch_names.OWN_PROGRAMS,
 }
-_GOSSIP = "its peer must be able to download blocks that it missed, but the installed release disables this feature"
+_GOSSIP = "the installed release prevents its peer from fetching blocks that it missed"
 _ORDERERS = "the installed Job succeeded even if an orderer was not running, so the orderer might not be in the channel"
 _CA_PORT = "its enrolment scripts use the CA's address without a port, but fabric-ca 1.5.17 and later require a port"
 
 
 @functools.cache
 def _list_earlier_patches(patches: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """The patches without the newest ones, and those of version 0.1.0."""
+    """Return a release's patches as they were before the newest ones were added, and as they were in version 0.1.0."""
     return (
         tuple(patch for patch in patches if patch not in _NEWEST_PATCHES),
         tuple(patch for patch in patches if patch not in _LATER_PATCHES),
@@ -50,18 +52,21 @@ def _list_earlier_patches(patches: tuple[str, ...]) -> tuple[tuple[str, ...], tu
 def earlier_forms(
     chart: str, chart_values: Mapping[str, object], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
-    """The forms of a release that earlier versions installed, the newest first."""
+    """Return the forms in which earlier versions installed a release, newest first."""
     if CONTAINER_CHANGES in chart_patches:
-        return _list_forms_with_bevels_images(chart, chart_values, chart_patches)
+        return _list_forms_with_bevel_images(chart, chart_values, chart_patches)
     required_patches = tuple(patch for patch in chart_patches if patch not in _OPTIONAL_PATCHES)
     forms = _list_older_forms(chart, chart_values, required_patches)
     return forms if required_patches == chart_patches else (EarlierForm(chart_values, required_patches), *forms)
 
 
-def _list_forms_with_bevels_images(
+def _list_forms_with_bevel_images(
     chart: str, chart_values: Mapping[str, Any], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
-    """The forms before `adapt_containers`, so that a finished Job is not repeated. A node has none, because it is upgraded."""
+    """Return a release's forms from before `adapt_containers`, so that a completed Job is not rerun.
+
+    Nodes have no such forms, because they should be upgraded.
+    """
     if chart in ("fabric-orderernode", "fabric-peernode"):
         return ()
     shared_values = {key: value for key, value in chart_values["global"].items() if key != "containerChanges"}
@@ -74,8 +79,11 @@ def _list_forms_with_bevels_images(
 def _list_older_forms(
     chart: str, chart_values: Mapping[str, object], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
-    """The form before the newest patches, and that of version 0.1.0: certificates searched every 15 s, the CA's public address without a port, no state
-    transfer between peers, no signal to the ledger programs, no metrics, and Jobs that try their peer once."""
+    """Return a release's form from before the newest patches, and its form in version 0.1.0.
+
+    Version 0.1.0 polled for certificates every 15 s and used the CA's public address without a port. It had no state
+    transfer between peers, no SIGTERM forwarding and no metrics, and its Jobs only tried to reach their peer once.
+    """
     previous_patches, patches = _list_earlier_patches(chart_patches)
     correction = _ORDERERS if patch_names.EVERY_ORDERER in chart_patches else ""
     forms = [EarlierForm(chart_values, previous_patches, correction)] if previous_patches != chart_patches else []

@@ -1,6 +1,6 @@
-"""Conditions on earlier steps of Fabric that are less than their end.
+"""Rules that let a Fabric step start before the steps that it depends on have finished.
 
-Most steps need certificates, which exist long before their node runs.
+Most steps only need certificates, which exist long before their node is running.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ Rule = Callable[[ReleaseStep, ReleaseStep, StepNeed | None], StepNeed | None]
 
 
 def find_rule(step: Step) -> EarlyRule | None:
-    """The conditions of `step` on earlier releases; see `EarlyStarts`."""
+    """Return the rule for what `step` needs from earlier releases, or None if it has no rule. See `EarlyStarts`."""
     if isinstance(step, HandoffStep):
         return partial(_handoff_condition, step)
     if isinstance(step, ReleaseStep) and step.chart in _RULES:
@@ -27,12 +27,12 @@ def find_rule(step: Step) -> EarlyRule | None:
 
 
 def _handoff_condition(step: HandoffStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
-    """A handoff needs the object that it copies."""
-    return _need_created(earlier, [step.source]) if step.source in _created_objects(earlier) else passed_on
+    """Let a handoff start as soon as the object that it copies exists."""
+    return _need_created(earlier, [step.source]) if step.source in _list_created_objects(earlier) else passed_on
 
 
-def _created_objects(release: ReleaseStep) -> tuple[ObjectRef, ...]:
-    """The objects that a release renders and those that its Jobs create."""
+def _list_created_objects(release: ReleaseStep) -> tuple[ObjectRef, ...]:
+    """Return the objects that a release renders, and those that its Jobs create."""
     return (
         *(product.ref for product in release.produces),
         *(item.ref for item in release.expects if item.hook is None),
@@ -49,27 +49,30 @@ def _need_ready(release: ReleaseStep) -> StepNeed:
 
 
 def _node_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
-    """A node needs the administrator's certificates and scripts, which the first node's enrolment creates, and
-    perhaps a peer's StorageClass in another namespace. Gossip repeats connections to other peers."""
+    """Let a node start once the first node's enrolment has created the administrator's certificates and the scripts.
+
+    A peer may also need a StorageClass from a release in another namespace. It doesn't wait for other peers, because
+    gossip retries its connections.
+    """
     if earlier.chart not in NODES:
         return None
     if earlier.namespace != step.namespace:
-        classes = [ref for ref in _created_objects(earlier) if ref.kind == "StorageClass"]
+        classes = [ref for ref in _list_created_objects(earlier) if ref.kind == "StorageClass"]
         return passed_on or (_need_created(earlier, classes) if classes else None)
     shared = [m.ref for m in earlier.produces if m.ref.name in ("admin-tls", "admin-msp", ORDERER_TLS)]
     return _need_created(earlier, shared) if shared else StepNeed(earlier.id, "begun")
 
 
 def _genesis_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
-    """The genesis needs the certificates of all nodes and the MSP configuration of each organization."""
+    """Let the genesis Job start once all node certificates and each organization's MSP configuration exist."""
     if earlier.chart not in NODES or passed_on is not None:
         return passed_on
-    configured = [ref for ref in _created_objects(earlier) if ref.name == f"{earlier.release}-msp-config"]
+    configured = [ref for ref in _list_created_objects(earlier) if ref.name == f"{earlier.release}-msp-config"]
     return _need_created(earlier, dict.fromkeys([*(product.ref for product in earlier.produces), *configured]))
 
 
 def _channel_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
-    """An orderer's join needs the channel's first block and the organization's orderers."""
+    """Let the orderers join a channel once its genesis block exists and the organization's orderers are ready."""
     if earlier.chart == "fabric-genesis":
         blocks = [m.ref for m in earlier.produces if m.ref.name == f"{step.release}-genesis"]
         return _need_created(earlier, blocks) if blocks else passed_on
@@ -79,7 +82,7 @@ def _channel_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepN
 
 
 def _join_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
-    """A peer's join needs the channel, its orderers, and the peer."""
+    """Let a peer join a channel once the channel exists and both the orderers and the peer are ready."""
     if earlier.chart == "fabric-orderernode":
         return _need_ready(earlier)
     if earlier.chart == "fabric-peernode" and earlier.id in step.needs:

@@ -1,7 +1,8 @@
-"""Steps for Fabric networks that have changed since their genesis: new peers, new channels, other members.
+"""Plan a Fabric network that has changed since its genesis, with new peers, new channels or different members.
 
-A later channel gets its own genesis release, ``genesis-<channel>``, because the first one's Job runs only once. Later
-peers of an organization are not anchors. `channel_updates` adds and removes organizations in existing channels.
+A channel that is added later gets its own genesis release, ``genesis-<channel>``, because the original genesis Job only
+runs once. Peers that are added later are not anchor peers. See `channel_updates` for adding and removing organizations
+in existing channels.
 """
 
 from __future__ import annotations
@@ -23,35 +24,38 @@ from bevel_tui.platforms.fabric.steps.release_builder import revise_step
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
 
-#: products of a genesis Job for a channel; names of organizations contain no dash
-_MADE = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
+#: matches the ConfigMaps that a genesis Job creates for a channel; organization names never contain a dash
+_GENESIS_OUTPUT = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
 
 
 def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
-    """All steps of a network with that past, except the gateways'."""
+    """Return all steps for a network with the given history, except those for the gateways."""
     planned = list(planner.steps(network))
     genesis = next(step for step in planned if isinstance(step, ReleaseStep) and step.chart == "fabric-genesis")
     founding_channels = {channel.name for channel in channels(past.founding)}
     later = [channel.name for channel in channels(network) if channel.name not in founding_channels]
     inputs = [step for step in planned if isinstance(step, HandoffStep) and step.target_step == genesis.id]
-    # an organization or an orderer that came later is in no genesis block
+    # organizations and orderers that were added later are not in any genesis block
     late_ids = {step.id for step in inputs if not _existed_at_creation(step, past)}
     changed_steps = [_adapt_step(step, genesis, later, network, past) for step in planned if step.id not in late_ids]
     for name in later:
-        changed_steps += _channel_genesis(name, genesis, inputs, network, past)
+        changed_steps += _plan_channel_genesis(name, genesis, inputs, network, past)
     return _drop_removed_needs(channel_updates.add_update_steps(network, past, changed_steps), planned)
 
 
 def _adapt_step(step: Step, genesis: ReleaseStep, later: Sequence[str], network: Network, past: PermanentFacts) -> Step:
-    """A step of a new network, as the running one needs it. `later` are the channels that are not in its first genesis."""
+    """Adapt a step that was planned for a new network to the running network.
+
+    `later` are the channels that were added after the original genesis.
+    """
     if step.id == genesis.id:
-        return _as_founded(genesis, later, past)
-    channel = _channel_of(step, later)
+        return _restore_original_genesis(genesis, later, past)
+    channel = _find_step_channel(step, later)
     if channel is not None:
         genesis_id = release_id(genesis.cluster, str(genesis.namespace), f"genesis-{channel}")
         return replace(step, needs=tuple(genesis_id if need == genesis.id else need for need in step.needs))
     if isinstance(step, ReleaseStep):
-        return _late_definition(_late_peer(step, network, past), past)
+        return _adapt_late_definition(_adapt_late_peer(step, network, past), past)
     return step
 
 
@@ -60,16 +64,19 @@ def _founding_names(past: PermanentFacts) -> set[str]:
 
 
 def _existed_at_creation(step: HandoffStep, past: PermanentFacts, channel: str | None = None) -> bool:
-    """Whether an input of a genesis Job existed when its channel was created. None: the first channels."""
+    """Return whether a genesis Job's input existed when `channel` was created.
+
+    None stands for the original channels.
+    """
     if channel is None and step.organization not in _founding_names(past):
         return False
-    ordering = _first_orderers(past, channel)
+    ordering = _list_initial_orderers(past, channel)
     orderer = step.source.name.removesuffix("-tls")
     return not step.source.name.endswith("-tls") or f"{step.organization}/{orderer}" in ordering
 
 
-def _first_orderers(past: PermanentFacts, channel: str | None) -> tuple[str, ...]:
-    """The orderers of a channel at its creation, or of the first channels."""
+def _list_initial_orderers(past: PermanentFacts, channel: str | None) -> tuple[str, ...]:
+    """Return the orderers that `channel` was created with. None stands for the original channels."""
     first = list_orderers(past.founding)
     return first if channel is None else channels_of(past).consenters.get(channel, first)
 
@@ -77,7 +84,7 @@ def _first_orderers(past: PermanentFacts, channel: str | None) -> tuple[str, ...
 def _narrow_genesis(
     genesis: ReleaseStep, past: PermanentFacts, names: Container[str], members: Container[str], orderers: Sequence[str]
 ) -> ReleaseStep:
-    """The genesis release for only the channels with these names, and the members and orderers of their creation."""
+    """Restrict the genesis release to the named channels, and to the members and orderers they were created with."""
     values = copy.deepcopy(dict(genesis.values))
     organizations = {entry["name"]: entry for entry in values["organizations"] if entry["name"] in members}
     for owner, entry in organizations.items():
@@ -94,12 +101,12 @@ def _narrow_genesis(
 
 
 def _find_channel(product: str, channels: Sequence[str]) -> str | None:
-    """The one of `channels` for which a genesis Job makes the ConfigMap `product`."""
-    return next((name for name in channels if re.fullmatch(_MADE.format(name), product)), None)
+    """Return the channel that the genesis Job's ConfigMap `product` belongs to, or None if it is not in `channels`."""
+    return next((name for name in channels if re.fullmatch(_GENESIS_OUTPUT.format(name), product)), None)
 
 
-def _channel_of(step: Step, channels: Sequence[str]) -> str | None:
-    """The one of `channels` that a release creates, or whose block or transaction a handoff copies."""
+def _find_step_channel(step: Step, channels: Sequence[str]) -> str | None:
+    """Return the channel that a step creates or copies a block or transaction for, or None if it is not in `channels`."""
     if isinstance(step, HandoffStep) and step.source.kind == "ConfigMap":
         return _find_channel(step.source.name, channels)
     if isinstance(step, ReleaseStep) and step.chart in channel_updates.CREATION_CHARTS and step.release in channels:
@@ -107,20 +114,22 @@ def _channel_of(step: Step, channels: Sequence[str]) -> str | None:
     return None
 
 
-def _as_founded(genesis: ReleaseStep, later: Sequence[str], past: PermanentFacts) -> ReleaseStep:
-    """The first genesis with its original channels. Its values have no further effect, but its products are still in
-    use."""
+def _restore_original_genesis(genesis: ReleaseStep, later: Sequence[str], past: PermanentFacts) -> ReleaseStep:
+    """Return the original genesis release with only its original channels.
+
+    Its values no longer have any effect, but the objects that it created are still in use.
+    """
     names = {channel.name for channel in channels(past.founding)}
     narrowed = _narrow_genesis(genesis, past, names, _founding_names(past), list_orderers(past.founding))
     produces = tuple(product for product in genesis.produces if _find_channel(product.ref.name, later) is None)
     return revise_step(replace(narrowed, produces=produces), {})
 
 
-def _channel_genesis(
+def _plan_channel_genesis(
     name: str, genesis: ReleaseStep, inputs: Sequence[HandoffStep], network: Network, past: PermanentFacts
 ) -> list[Step]:
-    """The release that creates the genesis block of a later channel, and its copies of the first genesis' `inputs`."""
-    members = _list_first_members(name, network, past)
+    """Return the genesis release for a channel that was added later, with its own copies of the `inputs` handoffs."""
+    members = _list_initial_members(name, network, past)
     release = f"genesis-{name}"
     target = release_id(genesis.cluster, str(genesis.namespace), release)
     handoffs = [
@@ -130,7 +139,7 @@ def _channel_genesis(
     ]
     input_ids = {step.id for step in inputs}
     channel_step = replace(
-        _narrow_genesis(genesis, past, {name}, members, _first_orderers(past, name)),
+        _narrow_genesis(genesis, past, {name}, members, _list_initial_orderers(past, name)),
         id=target,
         release=release,
         files=tuple(step.target_file for step in handoffs if step.target_file),
@@ -138,39 +147,39 @@ def _channel_genesis(
         produces=tuple(product for product in genesis.produces if _find_channel(product.ref.name, [name])),
         once=True,
     )
-    # the system channel of 2.2 exists already
+    # in Fabric 2.2, the system channel already exists
     return [*handoffs, revise_step(channel_step, {"settings": {"generateGenesis": False}})]
 
 
-def _list_first_members(name: str, network: Network, past: PermanentFacts) -> set[str]:
-    """The organizations that the genesis of a later channel describes."""
+def _list_initial_members(name: str, network: Network, past: PermanentFacts) -> set[str]:
+    """Return the organizations that belong in the genesis block of a later channel."""
     channel = next(candidate for candidate in channels(network) if candidate.name == name)
     ordering = [organization.name for organization in network.organizations if fabric_roles(organization).orderers]
     return {*channels_of(past).participants.get(name, channel.participants), *ordering, founder(network).name}
 
 
-def _late_peer(step: ReleaseStep, network: Network, past: PermanentFacts) -> ReleaseStep:
-    """The chart values for a peer that was added after its organization, or for its join."""
+def _adapt_late_peer(step: ReleaseStep, network: Network, past: PermanentFacts) -> ReleaseStep:
+    """Adjust the values of a peer, or of its channel join, if the peer was added after its organization joined."""
     joined = past.joined.get(step.organization or "")
     if joined is None or step.chart not in ("fabric-peernode", "fabric-channel-join"):
         return step
-    first_roles = fabric_roles(joined)
+    initial_roles = fabric_roles(joined)
     if step.chart == "fabric-channel-join":
-        is_late = _peer_index(step.values["peer"]["name"]) >= first_roles.peers
+        is_late = _peer_index(step.values["peer"]["name"]) >= initial_roles.peers
         return revise_step(step, {"peer": {"addPeerValue": True, "type": "general"}}) if is_late else step
-    # the CLI stays beside its present peer, although another peer is now the last one
+    # the CLI stays with its current peer, even though that is no longer the last one
     index = _peer_index(step.release)
-    if index >= first_roles.peers:
+    if index >= initial_roles.peers:
         late = revise_step(step, {"certs": {"settings": {"addPeerValue": True, "createConfigMaps": False}}})
-        return revise_step(late, {"peer": {"cliEnabled": False}}) if first_roles.cli else late
-    had_cli = first_roles.cli and index == first_roles.peers - 1
+        return revise_step(late, {"peer": {"cliEnabled": False}}) if initial_roles.cli else late
+    had_cli = initial_roles.cli and index == initial_roles.peers - 1
     if had_cli and fabric_roles(find_organization(network, joined.name)).cli:
         return revise_step(step, {"peer": {"cliEnabled": True}})
     return step
 
 
-def _late_definition(step: ReleaseStep, past: PermanentFacts) -> ReleaseStep:
-    """An approval or a commit on a channel that got its chaincode later, and therefore has a lower sequence."""
+def _adapt_late_definition(step: ReleaseStep, past: PermanentFacts) -> ReleaseStep:
+    """Lower the sequence number of an approval or commit on a channel that got the chaincode later than the others."""
     if step.chart not in ("fabric-chaincode-approve", "fabric-chaincode-commit"):
         return step
     chaincode = step.values["chaincode"]
@@ -186,7 +195,7 @@ def _peer_index(peer: str) -> int:
 
 
 def _drop_removed_needs(remaining: Sequence[Step], planned: Sequence[Step]) -> list[Step]:
-    """The remaining steps, without their needs on the other planned ones."""
+    """Return the `remaining` steps without their dependencies on planned steps that have been removed."""
     removed_ids = {step.id for step in planned} - {step.id for step in remaining}
     cleaned = []
     for step in remaining:

@@ -1,4 +1,4 @@
-"""Steps for one Fabric organization: CA, orderers, peers, and the handoffs to its peers."""
+"""Plan the steps for one Fabric organization: its CA, orderers and peers, and the handoffs to its peers."""
 
 from __future__ import annotations
 
@@ -24,17 +24,18 @@ from bevel_tui.platforms.fabric.steps.subjects import ca_subject, component_subj
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, SecretValue, Step
 
-#: The charts search for a node's certificates ten or twenty times, every 15 s. The first attempt is always too early.
+#: By default, the charts poll for a node's certificates ten or twenty times, 15 s apart, and the first attempt is
+#: always too early.
 CERTIFICATE_WAIT = {"retries": 300, "sleepTimeAfterError": 1}
 MSP_KEYS = ("admincerts", "cacerts", "keystore", "signcerts", "tlscacerts")
 _ORDERER_CA_FILE = "files/orderer.crt"
 
 
 def shares_storage_class(network: Network, organization: Organization, peer: str) -> Organization | None:
-    """The earlier organization in the same cluster whose peer of that name owns the StorageClass ``storage-<peer>``.
+    """Return the organization whose StorageClass ``storage-<peer>`` a peer must share, or None if there is no need to.
 
-    The class is cluster-scoped and belongs to one release. A second peer0 in a cluster is installed with
-    storage.enabled=false and uses the first one's class.
+    The class is cluster-scoped and can only belong to one release. A second peer0 in a cluster is therefore installed
+    with storage.enabled=false, and uses the class of the first organization with a peer of that name.
     """
     if uses_cluster_class(network, network.cluster(organization.cluster)):
         return None
@@ -49,7 +50,7 @@ def shares_storage_class(network: Network, organization: Organization, peer: str
 
 
 def _describe_users(users: Sequence[FabricUser]) -> dict[str, object]:
-    """The values with which an enrolment Job registers these users."""
+    """Return the chart values that make an enrolment Job register the given users."""
     entries = []
     for user in users:
         attributes = [{"key": key, "value": value} for key, value in user.attributes.items()]
@@ -59,7 +60,7 @@ def _describe_users(users: Sequence[FabricUser]) -> dict[str, object]:
 
 @dataclass(frozen=True, slots=True)
 class Organizations(FabricView):
-    """Plans one organization at a time."""
+    """Plans the steps for one organization at a time."""
 
     def steps(self, organization: Organization) -> list[Step]:
         network = self.network
@@ -82,7 +83,7 @@ class Organizations(FabricView):
         ]
 
     def ca_login(self, organization: Organization) -> tuple[str, str | SecretValue]:
-        """The CA's first administrator, and the text for its password in the charts' scripts."""
+        """Return the name of the CA's bootstrap administrator, and its password as it appears in the charts' scripts."""
         user = password_names.ca_admin_name(organization)
         secret = fabric_roles(organization).ca_admin
         if organization.is_closed:
@@ -102,7 +103,7 @@ class Organizations(FabricView):
             "global": self.globals(organization, first=True, version=False),
             "storage": {"size": "512Mi", **self.storage(organization)},
             "server": {
-                # the CA's certificate belongs to its database (a volume)
+                # the CA's certificate must be retained along with its database, which is on a volume
                 "removeCertsOnDelete": False,
                 "tlsStatus": True,
                 "adminUsername": user,
@@ -123,7 +124,7 @@ class Organizations(FabricView):
         )
 
     def certs(self, organization: Organization, kind: str, *, first: bool) -> dict[str, object]:
-        """Values for the enrolment. Only the first release of a namespace contains the scripts."""
+        """Return the enrolment values for a node. Only the `first` release in a namespace creates the scripts."""
         user, password = self.ca_login(organization)
         return {
             "generateCertificates": True,
@@ -139,7 +140,7 @@ class Organizations(FabricView):
                 "createConfigMaps": first,
                 "refreshCertValue": False,
                 "addPeerValue": False,
-                # with true, the removal would delete admin-msp, admin-tls and the orderers' CA, which other releases
+                # otherwise, uninstalling would delete admin-msp, admin-tls and the orderers' CA, which other releases
                 # need
                 "removeCertsOnDelete": False,
                 "removeOrdererTlsOnDelete": False,
@@ -147,8 +148,11 @@ class Organizations(FabricView):
         }
 
     def enrolment_needs(self, organization: Organization, before: list[ReleaseStep]) -> tuple[str, ...]:
-        """The enrolment needs the CA, the namespace's first enrolment (administrator, scripts), and the route to the
-        CA: DNS and gateway."""
+        """Return the IDs of the steps that an enrolment depends on.
+
+        These are the CA, the namespace's first enrolment (for the administrator and the scripts), and the DNS and
+        gateway route to the CA.
+        """
         needs = [step.id for step in before[:2]]
         if self.exposed:
             needs.append(dns_step_id(organization.cluster))
@@ -173,7 +177,7 @@ class Organizations(FabricView):
             endpoints=self.node_endpoints(organization, release, 7050),
             traits={table.FIRST: first},
             rerun=True,
-            # its pod mounts the system channel's genesis block, which contains the certificates
+            # the pod mounts the system channel's genesis block, which can only be generated once the certificates exist
             later=(self.node_set(organization, release.chart, release.name),) if self.syschannel else (),
         )
 
@@ -184,16 +188,16 @@ class Organizations(FabricView):
         roles = fabric_roles(organization)
         first = len(before) == 1
         needs = list(self.enrolment_needs(organization, before))
-        if release.index > 0:  # its gossip starts at peer0
+        if release.index > 0:  # gossip bootstraps from peer0
             needs.append(before[-1].id)
         if handoff is not None:
             needs.append(handoff.id)
-        lender = shares_storage_class(self.network, organization, release.name)
-        storage: dict[str, object] = {"enabled": lender is None, "peer": "512Mi", "couchdb": "512Mi"}
-        if lender is None:
+        class_owner = shares_storage_class(self.network, organization, release.name)
+        storage: dict[str, object] = {"enabled": class_owner is None, "peer": "512Mi", "couchdb": "512Mi"}
+        if class_owner is None:
             storage |= self.storage(organization)
         else:
-            needs.append(self.step_id(lender, release.name))
+            needs.append(self.step_id(class_owner, release.name))
         users = roles.users if release.index == 0 else ()
         cli = roles.cli and release.index == roles.peers - 1
         values: dict[str, Any] = {
@@ -232,18 +236,18 @@ class Organizations(FabricView):
         )
 
     def lacks_docker(self, organization: Organization) -> bool:
-        """Whether its peers run without the Docker socket."""
+        """Return whether the organization's peers run without the Docker socket."""
         return (organization.is_closed or self.network.has_current_defaults) and not self.builds_chaincode(organization)
 
     def external_chaincode(self, organization: Organization) -> bool:
-        """Whether its peers have the builder for chaincode servers. The settings in the makers' images always contain it."""
+        """Return whether the organization's peers have the chaincode server builder. Upstream images always do."""
         return has_makers_nodes(self.network) or any(
             chaincode.external is not None and organization.name in chaincode.organizations
             for chaincode in chaincodes(self.network)
         )
 
     def console(self, organization: Organization, release: NamedRelease, before: list[ReleaseStep]) -> ReleaseStep:
-        """The operations console. It uses the CA's StorageClass for its database, because its chart has none."""
+        """Return the step for the operations console. Its chart has no StorageClass, so its database uses the CA's."""
         namespace = self.namespace(organization)
         values: dict[str, object] = {
             "metadata": {
@@ -265,7 +269,8 @@ class Organizations(FabricView):
         placed = shared_chart_values.placement_values(self.network)
         if placed:
             values["global"] = {"placement": placed}
-        # HAProxy terminates its TLS with its own certificate: the chart names no Secret, and the console uses plain HTTP
+        # HAProxy terminates TLS with its own certificate, because the chart specifies no Secret and the console uses
+        # plain HTTP
         protocol, probe = ("https", "tls") if self.exposed else ("tcp", "tcp")
         endpoint = self.endpoint(organization, release, "console", 3000, protocol=protocol, probe=probe)
         return self.release(organization, release, values, (before[0].id,), version=OLD_VERSION, endpoints=(endpoint,))
@@ -273,7 +278,10 @@ class Organizations(FabricView):
     def enrolled(
         self, organization: Organization, release: NamedRelease, *, first: bool, users: Sequence[FabricUser] = ()
     ) -> tuple[Produced, ...]:
-        """The products of an enrolment Job. Only one Job in a namespace creates the administrator's."""
+        """Return the objects that an enrolment Job creates.
+
+        Only the `first` Job in a namespace creates the administrator's.
+        """
         namespace = self.namespace(organization)
 
         def secret(name: str, keys: tuple[str, ...], private: tuple[str, ...]) -> Produced:
@@ -293,7 +301,7 @@ class Organizations(FabricView):
         return tuple(products)
 
     def orderer_ca(self, organization: Organization, peer: NamedRelease) -> HandoffStep | None:
-        """Copy the orderers' CA certificate to the peers of an organization without one in its namespace."""
+        """Return the handoff of the orderers' CA certificate to a peer, or None if its organization has orderers."""
         source = self.ordered_by(organization)
         if organization.name == source.name:
             return None

@@ -1,9 +1,9 @@
-"""The steps of a Hyperledger Fabric network, version 2.2 or 2.5.
+"""Plan the steps for a Hyperledger Fabric network, version 2.2 or 2.5.
 
-Every organization has a CA. The founder also has orderers and the genesis Job, and others can have orderers, too.
-Handoffs copy the orderers' CA certificate to organizations with peers, copy MSPs and orderer certificates to the
-genesis Job, and copy its products to the orderer organizations. Chaincodes are last. Behind a gateway, the enrolment
-Jobs use the CA's public name, so they wait for DNS.
+Every organization has a CA. The founder also runs orderers and the genesis Job, and other organizations may run
+orderers too. Handoffs copy the orderers' CA certificate to organizations with peers, MSPs and orderer certificates to
+the genesis Job, and the Job's output to the orderer organizations. Chaincodes come last. Behind a gateway, the
+enrolment Jobs use the CA's public hostname, so they wait for DNS.
 """
 
 from __future__ import annotations
@@ -27,13 +27,15 @@ behaviours = {**BEHAVIOURS, monitoring.CHART: monitoring_chart.BEHAVIOUR}
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The objects of a Fabric release. Raises KeyError for a chart of another platform."""
+    """Return the Kubernetes objects of a Fabric release. Raise KeyError if the chart belongs to another platform."""
     return monitoring.build_manifests(step) if step.chart == monitoring.CHART else expected.manifests(step)
 
 
 def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = None) -> tuple[Step, ...]:
-    """All steps of a Fabric network except the gateways'. `ports` is not used, because gateways distinguish all
-    connections by host name."""
+    """Return all steps for a Fabric network, except those for the gateways.
+
+    `ports` is unused, because the gateways route all connections by hostname.
+    """
     organizations = Organizations(network)
     planned = [step for organization in network.organizations for step in organizations.steps(organization)]
     channel_steps = ChannelPlanner(network).steps()

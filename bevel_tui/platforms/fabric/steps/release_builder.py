@@ -1,4 +1,4 @@
-"""Common data for planning a Fabric network: names, addresses, values, and builders for steps and endpoints."""
+"""Shared helpers for planning a Fabric network: names, addresses, chart values, and builders for steps and endpoints."""
 
 from __future__ import annotations
 
@@ -39,23 +39,23 @@ from bevel_tui.records.patches import select_patches
 from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, ReleaseStep
 
-#: version of the charts that Bevel has not changed since 1.0: console and chaincode
+#: the version of the console and chaincode charts, which Bevel has not changed since 1.0
 OLD_VERSION = "1.0.0"
 WITH_INGRESS = frozenset({"ca", "orderer", "peer", "console"})
-#: one ServiceAccount for all releases of a namespace, with the name in Bevel's sample files
+#: the ServiceAccount that all releases in a namespace share, named as in Bevel's sample files
 ACCOUNT = "vault-auth"
 
 
 def msp_id(organization: Organization) -> str:
-    """The organization's MSP id."""
+    """Return the organization's MSP ID."""
     return fabric_roles(organization).msp_id or find_msp_id({}, organization.name)
 
 
 def _pass_msp_id(step: ReleaseStep, organization: Organization) -> ReleaseStep:
-    """Give a chaincode server its organization's id, as a correction."""
+    """Apply the correction that passes the organization's MSP ID to a chaincode server."""
     if step.chart != "fabric-external-chaincode":
         return step
-    reason = "A chaincode cannot read its peer's MSP id, which code for private data often needs."
+    reason = "Chaincodes cannot read their peer's MSP ID, which they often need for private data."
     values = {**step.values, "chaincode": {**step.values["chaincode"], "localMspId": msp_id(organization)}}
     corrected = replace(step, values=values, patches=(*step.patches, SERVER_MSP))
     return mark_correction(Correction("chaincode-peer-msp", reason), step, corrected)
@@ -66,7 +66,7 @@ def _add_reason(form: EarlierForm, reason: str) -> EarlierForm:
 
 
 def revise_step(step: ReleaseStep, changes: Mapping[str, object]) -> ReleaseStep:
-    """A planned release with these values merged into its own, and with its objects and earlier forms computed again."""
+    """Merge `changes` into a planned release's values, and recompute its objects and earlier forms."""
     step = replace(step, values=merge_trees(step.values, changes))
     forms = earlier_forms(step.chart, step.values, step.patches)
     return release_steps.finish_step(step, manifests(step), BEHAVIOURS[step.chart], earlier=forms)
@@ -74,7 +74,7 @@ def revise_step(step: ReleaseStep, changes: Mapping[str, object]) -> ReleaseStep
 
 @dataclass(frozen=True, slots=True)
 class FabricView:
-    """Computed from the Network alone."""
+    """The names, addresses and step builders of a Fabric network, derived from the Network alone."""
 
     network: Network
 
@@ -106,62 +106,66 @@ class FabricView:
         return releases_by_role(self.network, organization).get(role, ())
 
     def list_nodes(self, organization: Organization) -> tuple[NamedRelease, ...]:
-        """The orderers of an organization, then its peers."""
+        """Return an organization's orderers, followed by its peers."""
         return (*self.of_role(organization, "orderer"), *self.of_role(organization, "peer"))
 
     def suffix(self, organization: Organization) -> str:
-        """global.proxy.externalUrlSuffix: the domain behind haproxy. Without a gateway it is the namespace, as in
-        Bevel's samples."""
+        """Return the value of global.proxy.externalUrlSuffix.
+
+        This is the organization's domain behind haproxy. Without a gateway it is the namespace, as in Bevel's samples.
+        """
         domain = domain_of(self.network, organization)
         return domain if self.exposed and domain is not None else self.namespace(organization)
 
     def ca_address(self, organization: Organization) -> str:
-        """The CA's address for enrolment Jobs. With a gateway, it is the public name.
+        """Return the CA address that enrolment Jobs use, which is the public hostname if there is a gateway.
 
-        The port is necessary: fabric-ca-client 1.5.17 and newer use 7054 for an address without one.
+        The port is always included, because fabric-ca-client 1.5.17 and later default to 7054.
         """
         return self.address(organization, "ca", 7054)
 
     def address(self, organization: Organization, release: str, port: int) -> str:
-        """The address of an orderer or peer for other organizations."""
+        """Return the address at which other organizations reach an orderer or peer."""
         if self.exposed:
             return f"{release}.{self.namespace(organization)}.{self.suffix(organization)}:443"
         return f"{release}.{self.namespace(organization)}:{port}"
 
     @property
     def orderers(self) -> tuple[Organization, ...]:
-        """The organizations with orderers, the founder first."""
+        """The organizations that run orderers, starting with the founder."""
         return tuple(o for o in self.network.organizations if fabric_roles(o).orderers)
 
     @property
     def syschannel(self) -> bool:
-        """Whether the network has a system channel (2.2), in which transactions create channels."""
+        """Whether the network has a system channel (2.2), where channels are created by transactions."""
         return has_system_channel(self.network)
 
     def ordered_by(self, organization: Organization) -> Organization:
-        """The organization whose orderers an organization's peers use. It is the organization itself if it has
-        orderers, because the charts mount their CA certificate whenever the namespace has it. Otherwise it is the
-        founder."""
+        """Return the organization whose orderers are used by the peers of `organization`.
+
+        An organization with orderers uses its own, because the charts mount their CA certificate whenever the namespace
+        has it. All others use the founder's.
+        """
         return organization if fabric_roles(organization).orderers else self.founder
 
     def orderer_address(self, organization: Organization) -> str:
         return self.orderer_addresses(organization)[0]
 
     def orderer_addresses(self, organization: Organization) -> list[str]:
-        """All orderers whose CA certificate the organization's Jobs have."""
+        """Return the addresses of the orderers whose CA certificate is available to the organization's Jobs."""
         source = self.ordered_by(organization)
         return [self.address(source, orderer.name, 7050) for orderer in self.of_role(source, "orderer")]
 
     def orderer_ca_map(self, organization: Organization, peer: str) -> str:
-        """The ConfigMap with these orderers' CA certificate, which Jobs of the namespace mount."""
+        """Return the name of the ConfigMap from which the organization's Jobs mount the orderers' CA certificate."""
         return ORDERER_TLS if self.ordered_by(organization) is organization else f"{peer}-{ORDERER_TLS}"
 
     def node_set(self, organization: Organization, chart: str, release: str) -> ObjectRef:
-        """The StatefulSet of an orderer or a peer."""
+        """Return a reference to the StatefulSet of an orderer or peer."""
         return ObjectRef("apps/v1", "StatefulSet", whole_name(chart, release), self.namespace(organization))
 
     def orderer_sets(self, organization: Organization) -> tuple[ObjectRef, ...]:
-        """The StatefulSets of an organization's orderers."""
+        """Return references to the StatefulSets of an organization's orderers."""
         return tuple(
             self.node_set(organization, node.chart, node.name) for node in self.of_role(organization, "orderer")
         )
@@ -179,7 +183,7 @@ class FabricView:
         return shared_chart_values.storage_values(self.network.cluster(organization.cluster))
 
     def describe_nodes(self, organization: Organization, role: Literal["orderer", "peer"]) -> dict[str, object]:
-        """An organization's ``orderers`` or ``peers`` in the values of the genesis chart. Empty if it has none."""
+        """Return an organization's ``orderers`` or ``peers`` values for the genesis chart, or {} if it has none."""
         port = 7050 if role == "orderer" else 7051
         names = [node.name for node in self.of_role(organization, role)]
         nodes = [{"name": name, f"{role}Address": self.address(organization, name, port)} for name in names]
@@ -199,9 +203,11 @@ class FabricView:
         version: str = VERSION,
         **more: Any,
     ) -> ReleaseStep:
-        """The step of a release. `traits` are its own ones for the table of patches, `more` are further fields.
+        """Build the step for a release.
 
-        With `expects`, the step is taken as it is: the caller has listed its objects, and its values contain no large numbers.
+        `traits` are the release's own traits for the patch table, and `more` are additional fields of the step. If
+        `more` includes `expects`, the objects and values are used as given: the caller must have listed all objects,
+        and the values must not contain large numbers.
         """
         if release.role in WITH_INGRESS and (ingress_class := self.ingress_class(organization)) != "haproxy":
             values["global"] = {**values.get("global", {}), "ingressClass": ingress_class}
@@ -242,22 +248,26 @@ class FabricView:
         return (*release_steps.common_patches(self.network), *from_table)
 
     def read_variables(self, release: NamedRelease) -> Mapping[str, str | SecretRef]:
-        """The `env` of a chaincode, if the release is its server."""
+        """Return the chaincode's `env` for a chaincode release, or {} for any other.
+
+        It only takes effect on the server.
+        """
         if release.role != "chaincode":
             return {}
         return next((one.env for one in self.platform.chaincodes if one.name == release.chaincode), {})
 
     def _list_earlier_forms(self, chart: str, values: Object, patches: tuple[str, ...]) -> tuple[EarlierForm, ...]:
-        """Those of a node have a reason for an upgrade if the preset needs its metrics, which were off."""
+        """Return a release's earlier forms.
+
+        If the preset enables monitoring, those without metrics require an upgrade.
+        """
         forms = earlier_forms(chart, values, patches)
         if self.network.monitoring is None or METRICS not in patches:
             return forms
-        return tuple(
-            form if METRICS in form.patches else _add_reason(form, "it publishes no metrics") for form in forms
-        )
+        return tuple(form if METRICS in form.patches else _add_reason(form, "it exposes no metrics") for form in forms)
 
     def ingress_class(self, organization: Organization) -> str:
-        """The IngressClass of the cluster's gateway. The charts support only haproxy."""
+        """Return the IngressClass of the cluster's gateway. The unpatched charts only support haproxy."""
         gateway = self.network.cluster(organization.cluster).existing_gateway
         return (gateway.ingress_class if self.exposed and gateway is not None else None) or "haproxy"
 
@@ -272,7 +282,7 @@ class FabricView:
         needs: str | tuple[str, ...],
         **more: Any,
     ) -> HandoffStep:
-        """Copy to a chart file of a release, or without `file` to the object in `more`."""
+        """Build a handoff that copies an object to a release's chart `file`, or else to the target in `more`."""
         return HandoffStep(
             **place_handoff(self.network, source, target),
             id=handoff_id(what, source.name, f"{target.name}/{release}"),
@@ -294,7 +304,10 @@ class FabricView:
         need: str,
         key: str,
     ) -> HandoffStep:
-        """Copy one key of an object to the ConfigMap `name` in another organization's namespace, after the step `need`."""
+        """Build a handoff that copies one key of an object to the ConfigMap `name` in another organization's namespace.
+
+        The handoff runs after the step `need`.
+        """
         namespace = self.namespace(target)
         needs = (need, namespace_id(target.cluster, namespace))
         copy = ObjectRef("v1", "ConfigMap", name, namespace)
@@ -303,7 +316,7 @@ class FabricView:
     # ------------------------------------------------------------ endpoints
 
     def builds_chaincode(self, organization: Organization) -> bool:
-        """Whether its peers build a chaincode from source, which requires Docker on their nodes."""
+        """Return whether the organization's peers build a chaincode from source, which requires Docker."""
         return any(
             chaincode.repository is not None and organization.name in chaincode.organizations
             for chaincode in chaincodes(self.network)
@@ -312,14 +325,19 @@ class FabricView:
     def endpoint(
         self, organization: Organization, release: NamedRelease, what: str, port: int, **fields: Any
     ) -> Endpoint:
-        """The endpoint for a port of a release's Service. At a gateway, ``ops`` and ``proxy`` have hosts of their own."""
+        """Return the endpoint for a port of a release's Service.
+
+        Behind a gateway, ``ops`` and ``proxy`` get their own hostnames.
+        """
         name = "ca" if release.role == "ca" else release.name
         namespace = self.namespace(organization)
         label = f"{name}-{what}" if what in ("ops", "proxy") else name
         public_host = f"{label}.{namespace}.{self.suffix(organization)}"
         public_port = 80 if what == "ops" else 443
         inner_host = f"{name}.{namespace}"
-        if not has_short_names(self.network):  # certificates have both forms, but not the one that ends in `svc`
+        if not has_short_names(
+            self.network
+        ):  # certificates cover the short and full names, but not the one ending in `svc`
             inner_host += f".{choose_service_suffix(self.network)}"
         return Endpoint(
             id=f"{self.step_id(organization, release.name)}/{what}",
@@ -334,13 +352,13 @@ class FabricView:
         )
 
     def operations_endpoint(self, organization: Organization, release: NamedRelease) -> Endpoint:
-        """The endpoint of the operations service of a CA or a node."""
+        """Return the operations service endpoint of a CA, orderer or peer."""
         endpoint = self.endpoint(organization, release, "ops", 9443, protocol="http", probe="fabric-operations")
         needs_no_docker = release.role == "peer" and not self.builds_chaincode(organization)
         return replace(endpoint, paths=PUBLIC_OPERATIONS, unused_parts=("docker",) if needs_no_docker else ())
 
     def ca_endpoints(self, organization: Organization, release: NamedRelease) -> tuple[Endpoint, ...]:
-        """The endpoints of the CA: the REST interface with its own certificate, and the operations service."""
+        """Return the CA's endpoints: its REST API, which uses the CA's own certificate, and its operations service."""
         namespace = self.namespace(organization)
         trust = (ObjectRef("v1", "Secret", CA_CERTS, namespace), "tls.crt")
         rest = self.endpoint(organization, release, "ca", 7054, protocol="tls", probe="fabric-ca", trust=trust)
@@ -349,7 +367,7 @@ class FabricView:
         return rest, self.operations_endpoint(organization, release)
 
     def node_endpoints(self, organization: Organization, release: NamedRelease, grpc: int) -> tuple[Endpoint, ...]:
-        """The endpoints of a node: gRPC, grpc-web (with the node's own certificate) and operations."""
+        """Return a node's endpoints: gRPC, gRPC-Web (which uses the node's own certificate) and operations."""
         trust = (ObjectRef("v1", "Secret", f"{release.name}-tls", self.namespace(organization)), "cacrt")
         node = self.endpoint(organization, release, "grpc", grpc, protocol="tls", probe="fabric-grpc", trust=trust)
         operations = self.operations_endpoint(organization, release)

@@ -1,4 +1,4 @@
-"""An organization's X.509 subject in the two formats of Fabric's charts, escaped for their place."""
+"""Format an organization's X.509 subject in the two ways that Fabric's charts expect, with the necessary escaping."""
 
 from __future__ import annotations
 
@@ -7,13 +7,15 @@ import re
 from bevel_tui.platforms.common.organizations import read_subject
 from bevel_tui.records.network import Organization
 
-#: characters with a meaning inside double quotes in Bash
+#: characters that are special inside double quotes in Bash
 _SHELL = re.compile(r'[\\"$`]')
 
 
 def component_subject(organization: Organization) -> str:
-    """The value for ``certs.orgData.componentSubject``. The chart puts it between double quotes into a script, which
-    passes it to fabric-ca-client as a CSV list."""
+    """Return the value for ``certs.orgData.componentSubject``.
+
+    The chart inserts it into a script in double quotes, and the script passes it to fabric-ca-client as a CSV list.
+    """
     pairs = (part.partition("=") for part in read_subject(organization).split(","))
     parts = [f"{key.strip().upper()}={value.strip()}" for key, _, value in pairs]
     csv_text = ",".join('"{}"'.format(part.replace('"', '""')) if '"' in part else part for part in parts)
@@ -21,11 +23,10 @@ def component_subject(organization: Organization) -> str:
 
 
 def ca_subject(organization: Organization) -> str:
-    r"""The value for ``server.subject``: ``/C=../L=../O=..`` for openssl, with ``\`` before a slash that does not
-    start a part.
+    r"""Return the value for ``server.subject``, in openssl's ``/C=../L=../O=..`` format with literal slashes escaped.
 
-    ``L`` can have the form latitude/longitude/town; only the town is used. The chart puts the text between double
-    quotes into YAML, as the value of an environment variable.
+    If ``L`` has the form latitude/longitude/town, only the town is used. The chart inserts the text into YAML in double
+    quotes, as the value of an environment variable.
     """
     parts = [part.partition("=") for part in read_subject(organization).split(",")]
     attributes = {key.strip().upper(): value.strip() for key, _, value in parts}
@@ -37,5 +38,5 @@ def ca_subject(organization: Organization) -> str:
         for key in ("C", "ST", "L", "O", "OU")
         if key in attributes
     )
-    for_kubernetes = for_openssl.replace("$", "$$")  # which reads $(NAME) in values
+    for_kubernetes = for_openssl.replace("$", "$$")  # Kubernetes would expand $(NAME)
     return re.sub(r'[\\"]', r"\\\g<0>", for_kubernetes)
