@@ -1,4 +1,4 @@
-"""R3 Corda, open source."""
+"""The platform definition for open-source R3 Corda."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bevel_tui.records.network import Network
 
 
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
-    """Each notary and each node is a party of its own, so none stands in for another."""
+    """Yield a separate service for each notary and node, because each is a distinct party with no failover."""
     for node in nodes:
         if node.role == "notary":
             yield Service("consensus", f"notarization by {node.release}", NodeQuorum(1, (node,)))

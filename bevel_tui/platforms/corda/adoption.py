@@ -1,4 +1,4 @@
-"""Describe a running Corda network from its releases, open source or Enterprise. Pure."""
+"""Derive a preset from the releases of a running Corda or Corda Enterprise network (no I/O)."""
 
 from __future__ import annotations
 
@@ -25,20 +25,22 @@ COMMON = ("nodeConf.networkMapURL", "nodeConf.doormanURL")
 
 endpoints = as_planned
 
-#: the format of a preset's subject (`records.fields.Subject`)
+#: the format of a subject in a preset (`records.fields.Subject`)
 _SUBJECT = re.compile(r"[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*")
-#: a host name that works only inside its own cluster
-_INSIDE = re.compile(r"[^.]+\.[^.]+(\.svc(\.cluster\.local)?)?")
+#: a hostname that only resolves inside its own cluster
+_CLUSTER_LOCAL_HOST = re.compile(r"[^.]+\.[^.]+(\.svc(\.cluster\.local)?)?")
 
 
 @dataclass(frozen=True, slots=True)
 class CordaCharts:
-    """The charts of one of the two platforms.
+    """The charts and value paths that differ between open-source Corda and Corda Enterprise.
 
-    - `services`: the chart with the doorman. `doorman`: its Service, with ``{}`` for the release.
-    - `tag`: the value with the node's version.
-    - `port`: the port that all nodes publish behind a gateway. None: each has its own, in ``global.proxy.p2p``.
-    - `planned`: chart -> planned name of the founder's release, with ``{}`` for the organization.
+    - `services` is the chart that contains the doorman.
+    - `doorman` is the name of the doorman's Service, with ``{}`` in place of the release name.
+    - `tag` is the path of the value that holds the node's version.
+    - `port` is the port that all nodes advertise behind a gateway, or None if each node sets its own in
+      ``global.proxy.p2p``.
+    - `planned` maps each chart to the planned name of the founder's release, with ``{}`` in place of the organization.
     """
 
     node: str
@@ -49,17 +51,19 @@ class CordaCharts:
     port: int | None = None
 
     def shared(self, place: AdoptedNamespace) -> frozenset[str]:
-        """The doorman's host, with which all nodes of a network register."""
+        """Return the doorman's hostnames, which identify a network because all its nodes register there."""
         hosts = {urlsplit(node.text("nodeConf.doormanURL")).hostname or "" for node in place.of(self.node)}
         for release in place.of(self.services):
             if release.text("global.proxy.provider") == "ambassador":
                 hosts.add(f"{release.name}-doorman.{release.text('global.proxy.externalUrlSuffix')}")
             else:
                 hosts.add(f"{self.doorman.format(release.name)}.{place.namespace}")
-        return frozenset(f"{place.cluster}/{host}" if _INSIDE.fullmatch(host) else host for host in hosts - {""})
+        return frozenset(
+            f"{place.cluster}/{host}" if _CLUSTER_LOCAL_HOST.fullmatch(host) else host for host in hosts - {""}
+        )
 
     def describe(self, places: Sequence[AdoptedNamespace]) -> Description:
-        """See `Adoption.describe`."""
+        """Derive the preset's settings and organizations from the installed releases. See `Adoption.describe`."""
         founder = next((place for place in places if place.of(self.services)), None)
         if founder is None:
             place_names = ", ".join(map(str, places))
@@ -71,10 +75,10 @@ class CordaCharts:
         notaries = [node for node in nodes if _is_notary(node)]
         if notaries and not notaries[0].on("nodeConf.notary.validating", True):
             settings["validating"] = False
-        members = [self._member(place) for place in put_first(founder, places)]
+        members = [self._describe_member(place) for place in put_first(founder, places)]
         return Description(platform=settings, members=members, unknown=unknown)
 
-    def _member(self, place: AdoptedNamespace) -> AdoptedMember:
+    def _describe_member(self, place: AdoptedNamespace) -> AdoptedMember:
         name = place.organization
         nodes = [node for node in place.of(self.node) if not _is_notary(node)]
         notaries = [node for node in place.of(self.node) if _is_notary(node)]
@@ -92,14 +96,17 @@ class CordaCharts:
         )
 
     def _read_port(self, node: InstalledRelease) -> int:
-        """The port that a node publishes at its gateway. 0 without one."""
+        """Return the port that a node advertises on its gateway, or 0 if there is no gateway."""
         if node.text("global.proxy.provider") != "ambassador":
             return 0
         return self.port or int(node.value("global.proxy.p2p", 0))
 
 
 def _is_notary(node: InstalledRelease) -> bool:
-    """Whether a node is a notary. Enterprise has notary values only for notaries; open source has a switch."""
+    """Return whether a node is a notary.
+
+    In Enterprise, only notaries have the notary values. In open source, they include an ``enabled`` flag.
+    """
     settings = node.value("nodeConf.notary")
     return bool(settings) and bool(settings.get("enabled", True))
 

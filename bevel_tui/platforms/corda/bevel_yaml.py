@@ -1,4 +1,7 @@
-"""Corda in network.yaml, open source and Enterprise: the founder's services, notaries, nodes, CorDapps, legal names."""
+"""Import and export the Corda and Corda Enterprise parts of Bevel's network.yaml.
+
+These are the founder's services, the notaries, the nodes, the CorDapps and the legal names.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ from bevel_tui.platforms.common.organizations import default_subject, founder
 from bevel_tui.platforms.corda import names
 from bevel_tui.platforms.corda.settings import Corda
 
-#: types of organizations with the network's services
+#: the organization types that run the network services
 FOUNDERS = ("network-service", "cenm")
 _SERVICES = ("doorman", "nms", "zone", "auth", "gateway", "idman", "networkmap", "signer")
 
@@ -77,7 +80,7 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
         for i, node in enumerate(role_nodes):
             part.names[name, role, i] = node.get("name")
             part.ports[name, role, i] = node.get("p2p").get("ambassador")
-    subject = _legal_name(reading, name, organization, notaries, nodes)
+    subject = _read_subject(reading, name, organization, notaries, nodes)
     if subject:
         part.subjects[name] = subject
     _note_notary_names(subject or default_subject(name), notaries)
@@ -92,12 +95,13 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
     return notaries
 
 
-def _legal_name(
+def _read_subject(
     reading: YamlReading, name: str, organization: YamlValue, notaries: list[YamlValue], nodes: list[YamlValue]
 ) -> str | None:
-    """The organization's subject in the preset, from which the plan makes legal names: that of its first node.
+    """Return the organization's subject for the preset, from which the plan derives the legal names.
 
-    If the organization has only notaries, it is the notary's name without the unit, which the plan adds again.
+    This is the subject of the first node. If the organization only has notaries, it is the first notary's subject
+    without the organizational unit, which the plan adds back.
     """
     for node in nodes[1:]:
         if node.get("subject"):
@@ -116,21 +120,24 @@ def _legal_name(
 
 
 def _note_notary_names(subject: str, notaries: list[YamlValue]) -> None:
-    """Note the names of notaries that the plan changes, because CorDapps find a notary by its name."""
+    """Add a note for each notary name that the plan changes, because CorDapps look up notaries by name."""
     for i, notary in enumerate(notaries):
         for key, unit in (("subject", "Notary"), ("serviceName", "Notary Service")):
             planned = names.put_in_unit(subject, unit if i == 0 else f"{unit} {i + 1}")
             stated = notary.text(key)
             if stated and {part.strip() for part in stated.split(",")} != set(planned.split(",")):
-                text = f"the notary gets {planned} in place of {stated}; CorDapps that name the notary must use the new name"
+                text = f"the notary will be named {planned} instead of {stated}; CorDapps that refer to it must use the new name"
                 notary.get(key).note("changed", text)
 
 
 def _read_cordapps(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> dict[str, object] | None:
-    """The CorDapps of an organization. The charts require a login even if the server does not."""
+    """Return an organization's CorDapp settings, or None if it lists no JARs.
+
+    The result always includes credentials, because the charts require them even if the server does not.
+    """
     node = organization.get("cordapps")
     urls = [item.get("jar").get("url") for item in node.items("jars")]
-    urls = [url for url in urls if url.data]  # an empty one means: none yet
+    urls = [url for url in urls if url.data]  # an empty URL is only a placeholder
     if not urls:
         node.whole()
         return None
@@ -142,12 +149,12 @@ def _read_cordapps(reading: YamlReading, part: ImportedPlatform, organization: Y
     return {"jars": jars, "username": username, "password": password}
 
 
-#: the versions in Bevel's schema
+#: the versions that Bevel's schema allows
 VERSIONS = ("4.4", "4.7", "4.9")
 
 
 def write_network(writing: YamlWriting) -> dict[str, object]:
-    """Write `version` and `network_services`."""
+    """Return the `version` and `network_services` fields of network.yaml."""
     network = writing.network
     platform = names.read_settings(network)
     notaries = any(names.roles(o).notaries for o in network.organizations)
@@ -180,14 +187,14 @@ def write_network(writing: YamlWriting) -> dict[str, object]:
 
 
 def _add_dot(url: str) -> str:
-    """Bevel's schema requires hosts with a dot, followed by the port."""
+    """Append ``.svc`` to a hostname that has no dot, because Bevel's schema requires one before the port."""
     scheme, _, address = url.partition("://")
     host, colon, port = address.partition(":")
     return f"{scheme}://{host if '.' in host else host + '.svc'}{colon}{port}"
 
 
 def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
-    """Write the founder's services, notaries, nodes and CorDapps."""
+    """Return an organization's entry in network.yaml, with its services, notaries, nodes and CorDapps."""
     network = writing.network
     organization = network.organizations[index]
     platform = names.read_settings(network)
@@ -243,7 +250,9 @@ def _write_nodes(writing: YamlWriting, index: int) -> dict[str, object]:
         return {"peers": peers}
     has_unit = any(part.strip().upper().startswith("OU=") for part in subject.split(","))
     if has_unit and names.roles(organization).notaries:
-        writing.lose(("organizations", index, "subject"), "a notary has its own organizational unit")
+        writing.lose(
+            ("organizations", index, "subject"), "the organizational unit is lost, because a notary has its own"
+        )
     return {}
 
 

@@ -1,4 +1,4 @@
-"""Renewal of the certificates of Corda and Corda Enterprise, and instructions for it."""
+"""Which Corda and Corda Enterprise certificates can be renewed, and the renewal instructions for users."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.names import is_enterprise, service_name
 from bevel_tui.records.network import Network, Organization
 
-#: a node's first certificate, which its registration replaces [corda-node/templates/hooks-pre-install.yaml]
+#: a node's initial certificate, which is replaced when it registers [corda-node/templates/hooks-pre-install.yaml]
 UNUSED = ("node.crt",)
 _CAS = "the ledger stops working on that date; see Corda CAs in docs/reference/certificates.md"
 _NODE = "the node stops working on that date; see Corda CAs in docs/reference/certificates.md"
@@ -28,17 +28,18 @@ _DATABASE = RenewalAdvice(
     "after the other. Do not delete the Secret: it contains the network's root keys."
 )
 _KEYS = RenewalAdvice(
-    "Before they expire, renew the network's CA and node certificates with the same keys (see Corda CAs in "
+    "Renew the network's CA and node certificates with the same keys before they expire (see Corda CAs in "
     "docs/certificates.md). A node cannot start or connect with an expired certificate. Do not delete the Secret: it contains ledger keys.",
     is_manual=True,
 )
 
 
 def self_signed(network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
-    """See `platforms.common.module_protocols.Certificates`.
+    """Describe how to renew the self-signed certificate in a Secret, or return None if it has none.
 
-    The key of the database's CA is not kept, so the database's certificate signs itself and takes the CA's place.
-    [corda-certs-gen/templates/job.yaml, corda-network-service/templates/hooks-pre-install.yaml]
+    The charts discard the key of the database's CA, so the renewed database certificate is self-signed and replaces the
+    CA. See `platforms.common.module_protocols.Certificates`. [corda-certs-gen/templates/job.yaml,
+    corda-network-service/templates/hooks-pre-install.yaml]
     """
     service = service_name(network)
     if secret in {DOORMAN_TLS, NMS_TLS}:
@@ -59,7 +60,7 @@ def self_signed(network: Network, organization: Organization, secret: str) -> Se
 
 
 def advise_renewal(secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
-    """See `platforms.common.module_protocols.Certificates`."""
+    """Return the instructions for renewing the certificate stored under `key` in `secret`."""
     if secret.endswith(_TLS):
         return _RENEW
     return _DATABASE if key.startswith("mongo") else _KEYS

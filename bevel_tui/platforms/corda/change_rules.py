@@ -1,4 +1,4 @@
-"""The effects of changes to a running Corda network, open source and Enterprise. Pure."""
+"""Work out the effects of changing a running Corda or Corda Enterprise network (no I/O)."""
 
 from __future__ import annotations
 
@@ -16,34 +16,39 @@ PASSWORD = "password"  # noqa: S105
 
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """The effects of another password, and of new notaries."""
+    """Yield the effects of adding or removing the password and of adding notaries."""
     yield from _list_password_effects(past, wanted)
-    if isinstance(wanted.platform, Corda):  # Enterprise's network map changes its parameters only on request
+    if isinstance(wanted.platform, Corda):  # Enterprise's network map only changes the network parameters on request
         yield from _list_notary_effects(past, wanted)
 
 
 def _list_notary_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """A node exits when the network's parameters change [corda: NetworkMapUpdater, exitOnParametersMismatch]."""
+    """Yield a warning for each new notary, because nodes exit when the network parameters change.
+
+    [corda: NetworkMapUpdater, exitOnParametersMismatch]
+    """
     known_notaries = list_nodes(past.deployed, "notary")
     for organization, notary in list_nodes(wanted, "notary"):
         if (organization, notary) not in known_notaries:
             sentence = (
-                f"the new notary {notary} of {organization} changes the network's parameters, so all running nodes and "
+                f"adding the notary {organization}/{notary} changes the network parameters, so all running nodes and "
                 "notaries restart at the same time"
             )
             yield make_effect("notary-restarts-nodes", notary, sentence, "warning")
 
 
 def _list_password_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """A password that is added or removed."""
+    """Yield a risk if `platform.password` is added or removed."""
     before, after = (
         "not set" if read_settings(network).password is None else "set" for network in (past.applied, wanted)
     )
     if before != after:
-        reason = "key stores and databases can only be read with the passwords with which they were created, so the nodes would not start"
+        reason = (
+            "keystores and databases can only be opened with their original passwords, so the nodes would not start"
+        )
         yield Effect("platform.password", before, after, "risk", PASSWORD, reason)
 
 
 def bound(past: PermanentFacts, organization: str) -> str | None:
-    """Organizations can move: their nodes register again."""
+    """Return None, because any organization can move: its nodes simply register again."""
     return None

@@ -1,4 +1,4 @@
-"""Common parts of the Corda charts: images, patches, volumes, and the subchart for certificates."""
+"""Building blocks shared by the Corda charts: images, patch names, volumes and the certificate subchart."""
 
 from __future__ import annotations
 
@@ -18,39 +18,44 @@ from bevel_tui.records.objects import MutableObject
 
 HOOKS_IMAGE = "ghcr.io/hyperledger/bevel-build:jdk8-stable"
 
-#: patch: certificates of the tls Job would end after 30 days, and nothing renews them
+#: patch: without it, the TLS Job's certificates expire after 30 days, and nothing renews them
 CERTIFICATE_DAYS = "certificate-days"
-#: patch: the network's CAs would end after 1000 days, and with them all nodes
+#: patch: without it, the network's CAs expire after 1000 days, which stops all nodes
 AUTHORITY_DAYS = "authority-days"
-#: patch: pods of hooks have no pull secret, so a private registry refuses them
+#: patch: without it, hook pods have no pull secret and cannot pull from a private registry
 HOOK_PULL_SECRET = "hook-pull-secret"  # noqa: S105 - a patch's name
-#: patch: Enterprise nodes publish the gateway's port 443, which has another certificate than theirs
+#: patch: without it, Enterprise nodes advertise port 443, where the gateway serves its own certificate
 ADVERTISED_PORT = "advertised-p2p-port"
-#: patch: the gateway publishes only these paths of the open-source services, by the suffix of their Service
+#: patch: the gateway only exposes `PUBLIC_PATHS` of the open-source services, keyed by the suffix of the Service name
 NO_ADMIN_ROUTES = "corda-no-admin-routes"
 PUBLIC_PATHS = {"doorman": "/certificate", "nms": "/network-map"}
-#: patch: an Enterprise node's configuration takes passwords from environment variables
+#: patch: an Enterprise node reads its passwords from environment variables
 PASSWORD_VARIABLES = "corda-password-variables"  # noqa: S105 - a patch's name
 
-#: further certificates of the founder's TLS Job
+#: Secrets with the additional certificates that the founder's TLS Job creates
 DOORMAN_TLS = "doorman-tls-certs"
 NMS_TLS = "nms-tls-certs"
 OPENSSL = "openssl-conf"
 
 
 def fullname(chart: Chart) -> str:
-    """The name of a release's objects: it starts with the chart's name unless the release's name contains that
-    (_helpers.tpl)."""
+    """Return the base name of a release's objects.
+
+    As in _helpers.tpl, the release name is prefixed with the chart name unless it already contains it.
+    """
     return whole_name(chart.step.chart, chart.release)
 
 
 def has_tls(chart: Chart) -> bool:
-    """tls.enabled: certificates are created, and nodes connect to doorman and network map with TLS."""
+    """Return whether ``tls.enabled`` is set, so that nodes connect to the doorman and network map over TLS.
+
+    The same value makes the chart create the certificates.
+    """
     return chart.on("tls.enabled")
 
 
 def service_certificates(chart: Chart) -> tuple[list[MutableObject], dict[str, str]]:
-    """Volumes and mounts with the certificates of network map and doorman, which nodes trust."""
+    """Return the volumes and mounts for the network map and doorman certificates that nodes trust."""
     if not has_tls(chart):
         return [], {}
     volumes = [
@@ -61,13 +66,16 @@ def service_certificates(chart: Chart) -> tuple[list[MutableObject], dict[str, s
 
 
 def maven(chart: Chart) -> list[MutableObject]:
-    """The volume with the login for the CorDapps' server."""
+    """Return the volume with the credentials for downloading CorDapps, if one is configured."""
     name = chart.value("cordApps.mavenSecret")
     return [manifest_builders.from_secret("maven-secrets", name)] if name else []
 
 
 def list_downloads(chart: Chart, url_path: str) -> list[str]:
-    """The commands that download the CorDapps. `url_path` leads to the URL in an entry of ``cordApps.jars``."""
+    """Return the commands that download the CorDapps.
+
+    `url_path` is the dotted path of the URL within an entry of ``cordApps.jars``.
+    """
     jars = chart.value("cordApps.jars", ()) if chart.on("cordApps.getCordApps") else ()
     return [f"curl -u $REPO_USER:$REPO_USER_PASS -O -L {value(jar, url_path)}" for jar in jars]
 
@@ -75,7 +83,7 @@ def list_downloads(chart: Chart, url_path: str) -> list[str]:
 def make_helper(
     name: str, script: Sequence[str], mounts: Mapping[str, str], env: Sequence[MutableObject] = ()
 ) -> MutableObject:
-    """A container that runs a script beside a node, or before it, in Bevel's Alpine image."""
+    """Build a sidecar or init container that runs a script in Bevel's Alpine image."""
     return manifest_builders.container(name, shared_charts.ALPINE, script=script, env=env, mounts=mounts)
 
 
@@ -106,7 +114,10 @@ def key_job(
     openssl: bool = False,
     app: str | None = None,
 ) -> MutableObject:
-    """The pre-install Job that creates the keys in a Secret. `openssl`: it reads the namespace's configuration."""
+    """Build the pre-install Job that generates keys and stores them in `secret`.
+
+    If `openssl` is true, the Job mounts the namespace's OpenSSL configuration.
+    """
     mounts = {"generated-config": "/home", **VAULT_MOUNT}
     volumes = [{"name": "generated-config", "emptyDir": {}}, shared_charts.scripts_volume()]
     if openssl:
@@ -120,7 +131,7 @@ def key_job(
 
 
 def cleanup_job(chart: Chart, secret: str, flag: str) -> MutableObject:
-    """The pre-delete Job. It deletes keys only if the values say so."""
+    """Build the pre-delete Job, which deletes the keys only if the chart value `flag` is set."""
     script = [f"deleteSecret {secret}"] if chart.on(flag) else []
     container = manifest_builders.container(
         f"{fullname(chart)}-cleanup", HOOKS_IMAGE, script=[*script, 'echo "Completed"']
@@ -142,8 +153,11 @@ def stateful_set(
     volumes: Sequence[MutableObject] = (),
     pull_secret: str | None = None,
 ) -> MutableObject:
-    """A StatefulSet with the release's StorageClass. `claims`: name -> size. `app` is the name of the application and of
-    the governing Service, by default `name`. `part_of` is by default `app`."""
+    """Build a StatefulSet that uses the release's StorageClass.
+
+    `claims` maps claim names to sizes. `app` is the name of both the application and the governing Service, and
+    defaults to `name`. `part_of` defaults to `app`.
+    """
     app = app or name
     labels = manifest_builders.labels(
         chart.release,
@@ -167,7 +181,7 @@ def stateful_set(
 
 
 def tls(chart: Chart) -> list[MutableObject]:
-    """The objects of the subchart for certificates. For a network service, it creates three."""
+    """Build the objects of the certificate subchart, which creates three certificates for a network service."""
     if not has_tls(chart):
         return []
     release = chart.release
@@ -215,7 +229,10 @@ def tls(chart: Chart) -> list[MutableObject]:
 def mapping(
     chart: Chart, name: str, hostname: str, service: str, *, context: str | None = None, path: str = "/"
 ) -> MutableObject:
-    """A Mapping for the paths of a host that begin with `path`. With `context`, the connection to the backend uses TLS."""
+    """Build a Mapping for requests to `hostname` whose path starts with `path`.
+
+    If `context` is given, the connection to the backend uses TLS.
+    """
     spec = {"host": hostname, "prefix": path, "service": service, **({"tls": context} if context else {})}
     if path != "/":
         spec["rewrite"] = path

@@ -1,4 +1,4 @@
-"""The checks of Corda and Corda Enterprise networks."""
+"""Health checks for Corda and Corda Enterprise networks."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
 
-#: seconds for the start of doorman, network map and the nodes whose pods are ready before they listen
-_START = 300.0
+#: startup timeout in seconds for the doorman, the network map and nodes whose pods are ready before they listen
+_STARTUP_SECONDS = 300.0
 
 
-def _judge_status(where: str, answer: str) -> AnswerVerdict | None:
-    """Judge an HTTP status."""
+def _evaluate_status(where: str, answer: str) -> AnswerVerdict | None:
+    """Report a component as unhealthy if its HTTP status is 5xx."""
     return unhealthy_component(where, answer, [f"HTTP {answer}"] if answer.startswith("5") else [])
 
 
@@ -29,18 +29,21 @@ def _has_several_clusters(network: Network) -> bool:
     return len({organization.cluster for organization, _ in list_parties(network)}) > 1
 
 
-def _choose_questions(network: Network, together: bool, ours: bool) -> NodeQuestions:
-    """Whether the network map has all nodes: asked when those of all clusters should run."""
+def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQuestions:
+    """Return the check that the network map lists every node.
+
+    In a multi-cluster network, the check only runs once the nodes of all clusters should be up.
+    """
     if _has_several_clusters(network) and not together:
         return NodeQuestions()
     expected_nodes = [(owner, release) for owner, release in list_parties(network) if owner.managed or not ours]
     nodes = [legal_name(owner, release) for owner, release in expected_nodes]
     notaries = [legal_name(owner, release) for owner, release in expected_nodes if release.role == "notary"]
 
-    async def has_all(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
+    async def check_members(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
         return await check_listed_nodes(target, trust, over_tls=endpoint.over_tls, nodes=nodes, notaries=notaries)
 
-    return NodeQuestions("network-map", {"ledger-members": has_all} if expected_nodes else {})
+    return NodeQuestions("network-map", {"ledger-members": check_members} if expected_nodes else {})
 
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
@@ -48,16 +51,16 @@ def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
 
 
 CHECKS = Checks(
-    nodes=_choose_questions,
+    nodes=_choose_node_checks,
     asked_again=lambda network: frozenset({"network-map"} if _has_several_clusters(network) else ()),
     common=_describe_ledger,
-    start=_START,
-    no_transaction="only CorDapps create transactions in a Corda network, and bevel-tui does not start their flows",
+    start=_STARTUP_SECONDS,
+    no_transaction="in Corda, only CorDapps create transactions, and bevel-tui does not start their flows",
     probes={"network-map": ProtocolProbe(network_map), "doorman": ProtocolProbe(doorman)},
     exposure_probes={"network-map": probe_administration, "doorman": probe_administration},
     find_exposures=find_exposures,
     pod_probes=lambda network: {
-        "network-map": PodProbe("http", _judge_status),
-        "doorman": PodProbe("http", _judge_status),
+        "network-map": PodProbe("http", _evaluate_status),
+        "doorman": PodProbe("http", _evaluate_status),
     },
 )

@@ -1,4 +1,4 @@
-"""Reduced manifests of corda-node: a notary or node of open-source Corda with its database."""
+"""Simplified manifests of the corda-node chart, which installs an open-source node or notary and its database."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from bevel_tui.records.objects import MutableObject
 
 DB_IMAGE = "ghcr.io/hyperledger/h2:2018"
 
-#: patch: the node waits for the network map, and a failed registration fails its container
+#: patch: the node waits for the network map, and its container fails if registration fails
 REGISTRATION_CHECKED = "corda-registration-checked"
-#: patch: an init container stores the keys, and a notary that does not register itself prints its description
+#: patch: an init container stores the keys, and a notary that does not register itself prints its node info
 TOKENLESS_LOGS = "corda-tokenless-logs"
-#: patch: a notary repeats its registration until the network map accepts it
+#: patch: a notary retries its registration until the network map accepts it
 NOTARY_RETRY = "corda-notary-retry"
 NODE_CONTAINER = "node"
 STORE_KEYS_CONTAINER = "store-keys"
@@ -28,7 +28,10 @@ NODE_INFO_CONTAINER = "node-info"
 
 
 def node(chart: Chart) -> list[MutableObject]:
-    """The objects of a node: keys, database, node, and its HTTPS route. The chart has no p2p route."""
+    """Build a node's objects: the key Job, the database, the node itself and its HTTPS route.
+
+    The chart does not include a p2p route.
+    """
     release = chart.release
     namespace = chart.namespace
     name = chart_parts.fullname(chart)
@@ -78,7 +81,7 @@ def _make_database(chart: Chart, name: str) -> MutableObject:
     container = manifest_builders.container("database", DB_IMAGE, mounts=mounts, ports=ports)
     claims = {"data-h2": chart.text("storage.dbSize", "2Gi")}
     database = chart_parts.stateful_set(chart, f"{name}-db", "h2", "database", [container], claims, app=name)
-    del database["spec"]["template"]["spec"]["serviceAccountName"]  # the one pod of the chart without
+    del database["spec"]["template"]["spec"]["serviceAccountName"]  # the chart's only pod without a ServiceAccount
     return database
 
 
@@ -100,15 +103,15 @@ def _make_node(chart: Chart, name: str) -> MutableObject:
     )
     containers = [
         {**corda, "livenessProbe": {"tcpSocket": {"port": 10002}, "initialDelaySeconds": 65, "periodSeconds": 30}},
-        chart_parts.make_helper("corda-logs", _after_start(chart), {**work, **VAULT_MOUNT}, [*base, *vault]),
+        chart_parts.make_helper("corda-logs", _make_post_start_script(chart), {**work, **VAULT_MOUNT}, [*base, *vault]),
     ]
     registration_mounts = {**work, "node-certs": "/opt/corda/certificates", **conf, **trust_mounts}
     conf_mounts = {"nodeconf": "/base/corda", "certificates": "/base/corda/certificates", **VAULT_MOUNT}
     init = [
         chart_parts.make_helper("db-healthcheck", [f"DB_NODE={release}-db:9101", "nc -vz $DB_NODE"], {}),
-        chart_parts.make_helper("init-nodeconf", _node_conf(chart), conf_mounts, [*base, *vault]),
+        chart_parts.make_helper("init-nodeconf", _make_node_conf(chart), conf_mounts, [*base, *vault]),
         manifest_builders.container(
-            "init-registration", image, script=_register(chart), env=base, mounts=registration_mounts
+            "init-registration", image, script=_make_registration_script(chart), env=base, mounts=registration_mounts
         ),
     ]
     if TOKENLESS_LOGS in chart.step.patches:
@@ -133,7 +136,7 @@ def _make_node(chart: Chart, name: str) -> MutableObject:
     return chart_parts.stateful_set(chart, name, "node", "corda", containers, claims, init=init, volumes=volumes)
 
 
-def _register(chart: Chart) -> list[str]:
+def _make_registration_script(chart: Chart) -> list[str]:
     script = [
         "java -jar ${CORDA_HOME}/corda.jar initial-registration"
         " --network-root-truststore ${BASE_DIR}/certificates/network-map-truststore.jks"
@@ -143,7 +146,7 @@ def _register(chart: Chart) -> list[str]:
     return [*script, 'echo "Initial Registration Complete"']
 
 
-def _node_conf(chart: Chart) -> list[str]:
+def _make_node_conf(chart: Chart) -> list[str]:
     lines = [
         f'p2pAddress : "{chart.release}.{chart.namespace}:10002"',
         f'myLegalName : "{_legal_name(chart)}"',
@@ -157,9 +160,11 @@ def _node_conf(chart: Chart) -> list[str]:
     return lines
 
 
-def _after_start(chart: Chart) -> list[str]:
-    """The tasks after the start: a notary registers with the network map. Without the patch, every node's key stores are
-    then copied into its Secret."""
+def _make_post_start_script(chart: Chart) -> list[str]:
+    """Return the script that runs after the node has started, in which a notary registers with the network map.
+
+    Without the `TOKENLESS_LOGS` patch, the script then copies the node's keystores into its Secret.
+    """
     if TOKENLESS_LOGS in chart.step.patches:
         url = chart.text("nodeConf.notary.adminURL")
         password = "${NMS_PASSWORD}"  # noqa: S105 - a name, not a secret

@@ -1,4 +1,4 @@
-"""Reduced manifests of the open-source Corda charts."""
+"""Simplified manifests of the open-source Corda charts."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
-#: chart files that handoffs fill, by the Secret that contains each file
+#: the chart files that handoffs provide, keyed by the Secret that holds each file
 HANDED = {chart_parts.DOORMAN_TLS: "files/doorman.crt", chart_parts.NMS_TLS: "files/nms.crt"}
 DB_PORT = 27017
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The objects of a chart, reduced. Raises KeyError for a chart that open-source Corda does not have."""
+    """Return the simplified manifests of a release. Raise KeyError if its chart is not part of open-source Corda."""
     if step.chart == P2P_ROUTE:
         return p2p_route_chart.manifests(step)
     renderers = {
@@ -32,7 +32,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def init(chart: Chart) -> list[MutableObject]:
-    """The first release of every namespace."""
+    """Build the objects of corda-init, the first release in every namespace."""
     namespace = chart.namespace
     objects = [
         *shared_charts.first_of_namespace(chart),
@@ -52,7 +52,7 @@ def init(chart: Chart) -> list[MutableObject]:
 
 
 def network_service(chart: Chart) -> list[MutableObject]:
-    """The doorman and the network map with their database."""
+    """Build the objects of the doorman, the network map and their database."""
     return [
         shared_charts.storage_class(chart),
         chart_parts.cleanup_job(chart, f"{chart.release}-certs", "settings.removeKeysOnDelete"),
@@ -96,7 +96,7 @@ _MONGO = "C=US,ST=New York,L=New York,O=Lite,OU=DBA,CN=mongoDB"
 def _make_stateful_set(
     chart: Chart, suffix: str, component: str, container: MutableObject, claims: dict[str, str], app: str
 ) -> MutableObject:
-    """One of the three StatefulSets, with the Secrets that its container mounts."""
+    """Build the StatefulSet of the database, doorman or network map, with volumes for the Secrets it mounts."""
     secrets = {
         "network-certs": f"{chart.release}-certs",
         "doorman-certs": chart_parts.DOORMAN_TLS,

@@ -1,6 +1,6 @@
-"""The behaviour of the pods in Bevel's open-source Corda charts (v1.3.0).
+"""How the pods of Bevel's open-source Corda charts (v1.3.0) are expected to behave.
 
-`seconds` are nominal: long enough to show the order of events, short enough for a rehearsal.
+The durations are nominal: long enough to show the order of events, but short enough for a sandbox run.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ TLS = (
 
 
 def _describe_hooks(chart: str, program: str) -> tuple[Behaviour, ...]:
-    """The two hooks of a chart: create keys before the installation, clean up before the removal."""
+    """Describe a chart's pre-install hook, which creates the keys, and its pre-delete hook, which cleans up."""
     name = rf"{chart}-(?P<release>.+)"
     return (
         job_container(rf"{name}-pre-install-hook", "corda-certgen", 1.2, program),

@@ -1,7 +1,7 @@
-"""What the objects of a Corda organization offer to strangers, open source and Enterprise. Pure.
+"""Find security exposures in the objects of a Corda or Corda Enterprise organization (no I/O).
 
-The network manager of Corda Enterprise always has the passwords of Bevel's charts. It is reported only if a route leads
-to a port that accepts them.
+Corda Enterprise's network manager (CENM) always uses the passwords from Bevel's charts. This is only reported if a
+route points to a port that accepts them.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.problem import Problem
 
-_NODE_PORTS = {10003: "a node's RPC", 10005: "a node's RPC administration", 2222: "a node's shell"}
+_NODE_PORTS = {10003: "a node's RPC API", 10005: "a node's admin RPC API", 2222: "a node's shell"}
 _OPEN_SOURCE_PORTS = {**_NODE_PORTS, 9101: "a node's database", 27017: "the network's database"}
 _ENTERPRISE_PORTS = {
     **_NODE_PORTS,
@@ -31,36 +31,36 @@ _ENTERPRISE_PORTS = {
 _VARIABLES = frozenset(
     {"KEYSTORE_PASSWORD", "TRUSTSTORE_PASSWORD", "CONF_DATASOURCEPASSWORD", "MONGO_INITDB_ROOT_PASSWORD"}
 )
-#: a password in a script of the open-source charts, and in an Enterprise node's node.conf
+#: these match a password in a script of the open-source charts and in an Enterprise node's node.conf
 _IN_SCRIPT = re.compile(r'(?:(?:AUTH|DB|NMS_USER)_PASSWORD|" password)=(\w\S*)')
 _IN_CONFIGURATION = re.compile(r'[pP]assword ?: "?(\w[^\s",]*)')
 
-_KEPT = (
-    "Key stores and databases can only be read with the passwords with which they were created. Only users who can read "
-    "their Secrets or volumes, or who reach a database inside the cluster, can use these passwords. Restrict both with RBAC "
-    "and a NetworkPolicy. Nodes that you add get random passwords."
+_RETAINED_PASSWORDS_REMEDY = (
+    "Keystores and databases can only be opened with their original passwords. To use these passwords, someone needs "
+    "read access to the Secrets or volumes, or network access to a database inside the cluster. Restrict both with RBAC "
+    "and a NetworkPolicy. New nodes get random passwords."
 )
 
 
 def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
-    """See `Checks.find_exposures`."""
-    yield from _judge_passwords(objects)
+    """Yield problems for insecure passwords, exposed admin ports and pods that can read Secrets."""
+    yield from _check_passwords(objects)
     yield from find_admin_ports(objects, _ENTERPRISE_PORTS if is_enterprise(network) else _OPEN_SOURCE_PORTS)
     yield from find_secret_readers(objects)
 
 
-def _judge_passwords(objects: NamespaceObjects) -> Iterator[Problem]:
+def _check_passwords(objects: NamespaceObjects) -> Iterator[Problem]:
     places = dict.fromkeys((place, password in SAMPLES) for place, password in _list_plain_passwords(objects))
     known = tuple(f"{place} has a sample password" for place, is_sample in places if is_sample)
     plain = tuple(f"{place} contains a password" for place, is_sample in places if not is_sample)
     if known:
         yield Problem("it uses the sample passwords of Bevel's charts", code="exposure-known-password", evidence=known)
-    elif kept := _list_former_passwords(objects):
+    elif retained := _list_retained_passwords(objects):
         yield Problem(
-            "key stores and databases from before the closing keep sample passwords",
-            _KEPT,
+            "keystores and databases from when it was open still use sample passwords",
+            _RETAINED_PASSWORDS_REMEDY,
             code="exposure-known-password",
-            evidence=kept,
+            evidence=retained,
         )
     if plain:
         yield Problem(
@@ -68,13 +68,13 @@ def _judge_passwords(objects: NamespaceObjects) -> Iterator[Problem]:
         )
 
 
-def _list_former_passwords(objects: NamespaceObjects) -> tuple[str, ...]:
+def _list_retained_passwords(objects: NamespaceObjects) -> tuple[str, ...]:
     keys = sorted(KubeObject(objects.find("Secret", GENERATED)).data)
     return tuple(f"{key.removesuffix('.former')} in Secret {GENERATED}" for key in keys if key.endswith(".former"))
 
 
 def _list_plain_passwords(objects: NamespaceObjects) -> Iterator[tuple[str, str]]:
-    """Pairs of an object's description and a password in it. A reference to a variable is no password."""
+    """Yield (object description, password) for each plaintext password, ignoring references to variables."""
     for workload in map(Workload, objects.workloads):
         place = f"workload {workload.name}"
         for container in workload.pod_spec.all_containers:

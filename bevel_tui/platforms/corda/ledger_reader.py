@@ -1,4 +1,4 @@
-"""Read the network map of a Corda network, open source or Enterprise. Corda has no chain of blocks."""
+"""Read the network map of a Corda or Corda Enterprise network, since Corda has no blockchain to read."""
 
 from __future__ import annotations
 
@@ -19,14 +19,17 @@ from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network, Organization
 
-#: seconds between two readings of the map; nodes read it once a minute
-_PAUSE = 10.0
+#: seconds between polls of the network map; the nodes themselves poll it once a minute
+_POLL_SECONDS = 10.0
 
 
 async def follow(
     network: Network, access: LedgerAccess, query: LedgerQuery
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """See `LedgerReader.follow`. Yields every node with its role, and no block."""
+    """Yield each node with its role, and again whenever its entry in the network map changes.
+
+    Corda has no blocks to yield. See `LedgerReader.follow`.
+    """
     reported: dict[str, NodeHeight] = {}
     while True:
         for node in await read_network_map(network, access):
@@ -35,18 +38,21 @@ async def follow(
                 yield node
         if not query.follow:
             return
-        await access.pause(_PAUSE)
+        await access.pause(_POLL_SECONDS)
 
 
 async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
-    """See `LedgerReader.read`. Transactions of Corda are known to their participants only."""
+    """Return None, because Corda transactions are only visible to their participants."""
     return None
 
 
 async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeHeight]:
-    """The nodes of the preset as the network map lists them. Raises PodUnavailable if no map can be read."""
+    """Return the status of each of the preset's nodes in the network map.
+
+    Raise PodUnavailable if the network map cannot be read.
+    """
     maps = [MapReader(n.target, n.trust, n.endpoint.over_tls) for n in await access.nodes("network-map") if n.target]
     if not maps:
         raise PodUnavailable("no network map is reachable from this machine")
@@ -63,10 +69,10 @@ async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeH
     for (organization, release), name in zip(nodes, names, strict=True):
         if not documents:
             problem = "the network map lists no nodes"
-        elif name not in listed and listed:  # without any name, the map has a form that is unknown here
+        elif name not in listed and listed:  # if no name matched at all, the map is in an unknown format
             problem = "the network map does not list this node"
         else:
-            problem = _judge_notary(organization, release, parameters)
+            problem = _find_notary_problem(organization, release, parameters)
         height = NodeHeight(
             node=release.name,
             organization=organization.name,
@@ -79,7 +85,7 @@ async def read_network_map(network: Network, access: LedgerAccess) -> list[NodeH
     return heights
 
 
-def _judge_notary(organization: Organization, release: NamedRelease, parameters: bytes) -> str:
+def _find_notary_problem(organization: Organization, release: NamedRelease, parameters: bytes) -> str:
     if release.role != "notary" or any(
         is_named_in(name, parameters) for name in list_notary_names(organization, release)
     ):

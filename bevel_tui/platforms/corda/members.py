@@ -1,4 +1,4 @@
-"""The notaries that the parameters of a Corda network list. Pure."""
+"""Determine which notaries are listed in a Corda network's parameters (no I/O)."""
 
 from __future__ import annotations
 
@@ -8,13 +8,11 @@ from bevel_tui.platforms.common.membership import Membership, list_nodes, list_n
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.network import Network
 
-_ADVICE = (
-    "nobody can use the states that name this notary; move them to another one (NotaryChangeFlow) before you consent"
-)
+_ADVICE = "states assigned to this notary become unusable; move them to another notary (NotaryChangeFlow) first"
 
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """A list for each notary, because each state names one notary and no other can stand in for it."""
+    """Yield a separate membership for each notary, because every state is tied to one specific notary."""
     notaries = (*list_nodes(past.founding, "notary"), *list_nodes_with_keys(past, "notary"))
     for member in list_permanent_members(past, notaries):
         yield Membership(

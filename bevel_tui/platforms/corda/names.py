@@ -1,7 +1,7 @@
-"""The names of a Corda network, open source or Enterprise: releases, hosts, addresses of services, legal names.
+"""Release names, hostnames, service URLs and legal names for Corda and Corda Enterprise networks.
 
-The first organization runs the services for registration (doorman or identity manager) and discovery (network map).
-Notaries are installed before nodes.
+The first organization runs the registration service (doorman or identity manager) and the discovery service (network
+map). Notaries are installed before nodes.
 """
 
 from __future__ import annotations
@@ -15,35 +15,35 @@ from bevel_tui.platforms.corda.settings import Corda, CordaEnterprise, CordaRole
 from bevel_tui.records.fields import Subject
 from bevel_tui.records.network import Network, Organization
 
-#: charts of nodes, including notaries
+#: the charts that install nodes and notaries
 NODE_CHARTS = frozenset({"corda-node", "enterprise-node"})
-#: a chart of bevel-tui that routes the gateway's p2p port to a node, because Bevel's charts do not
+#: bevel-tui's own chart that routes the gateway's p2p port to a node, because Bevel's charts do not
 P2P_ROUTE = "bevel-p2p-route"
-#: the gateway's port for all hosts; it ends TLS there and selects the node by its host name
+#: the gateway port that all hosts share; the gateway terminates TLS there and routes by hostname
 HTTPS_PORT = 443
-#: release names that are part of host names and of other releases' values
+#: release names that appear in hostnames and in the values of other releases
 CENM = "cenm"
 NETWORK_MAP = "networkmap"
-#: ports inside the cluster: doorman and network map, identity manager and network map, nodes
+#: in-cluster ports of the open-source doorman and network map, of their Enterprise counterparts, and of the nodes
 SERVICE_PORT = 8080
 CENM_PORT = 10000
 P2P_PORT = 10002
 
 
 def roles(organization: Organization) -> CordaRoles:
-    """The organization's nodes, with the model's defaults for missing values."""
+    """Return the organization's node counts, using the model's defaults for missing values."""
     return organization.nodes("corda", CordaRoles)
 
 
 def read_settings(network: Network) -> Corda | CordaEnterprise:
-    """The platform's settings. Raises TypeError for a network of another platform."""
+    """Return the network's Corda settings. Raise TypeError if it is not a Corda network."""
     if not isinstance(network.platform, Corda | CordaEnterprise):
         raise TypeError(network.platform.type)
     return network.platform
 
 
 def is_enterprise(network: Network) -> bool:
-    """Whether it is Corda Enterprise."""
+    """Return whether the network runs Corda Enterprise."""
     return network.platform.type == "corda-enterprise"
 
 
@@ -51,12 +51,15 @@ def is_enterprise(network: Network) -> bool:
 
 
 def releases(network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
-    """The releases of an organization, in the order of their installation.
+    """Return an organization's releases in installation order.
 
-    The open-source network service has the founder's name, because hosts contain it. Nodes are called
-    ``notary-<org>-<i>`` and ``node-<org>-<i>``, which is unique over the network, because hosts do not contain the
-    namespace. Enterprise's network map is installed after the notaries, because it starts from their registrations.
-    A node has a release for its p2p route, unless it publishes the gateway's HTTPS port, to which Bevel's chart has one.
+    The open-source network service is named after the founder, because its name appears in hostnames. Nodes are named
+    ``notary-<org>-<i>`` and ``node-<org>-<i>``, which must be unique across the network because hostnames do not
+    include the namespace. Enterprise's network map is installed after the notaries, because it needs their
+    registrations to start.
+
+    Each node gets an extra release for its p2p route, unless it advertises the gateway's HTTPS port, which Bevel's
+    chart already routes.
     """
     first = organization.name == founder(network).name
     named_releases = [NamedRelease("init", "init", "enterprise-init" if is_enterprise(network) else "corda-init")]
@@ -72,7 +75,7 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
 
 
 def list_parties(network: Network) -> list[tuple[Organization, NamedRelease]]:
-    """All nodes and notaries, with their organizations."""
+    """Return (organization, release) for every node and notary in the network."""
     return [
         (organization, release)
         for organization in network.organizations
@@ -86,7 +89,7 @@ def _name_nodes(network: Network, organization: Organization, role: ReleaseRole,
     for index in range(count):
         name = f"{role}-{organization.name}-{index + 1}"
         yield NamedRelease(name, role, chart, index, True)
-        # named after the node
+        # the route is named after the node's release
         release_name = organization.release_names.get(name, name)
         if network.gateway.type == "ambassador" and organization.release_ports.get(release_name) != HTTPS_PORT:
             yield NamedRelease(f"{release_name}-p2p", "route", P2P_ROUTE, index)
@@ -96,7 +99,7 @@ def _name_nodes(network: Network, organization: Organization, role: ReleaseRole,
 
 
 def hosts(network: Network, organization: Organization, release: NamedRelease, ports: PortMap) -> tuple[NamedHost, ...]:
-    """The hosts of a release behind Ambassador. None without a domain."""
+    """Return the hosts that Ambassador serves for a release, or an empty tuple if there is no domain."""
     domain = domain_of(network, organization)
     if domain is None:
         return ()
@@ -115,9 +118,9 @@ def hosts(network: Network, organization: Organization, release: NamedRelease, p
 
 
 def certified_hosts(network: Network, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-    """The common names for which the chart's TLS Job creates certificates. None without a gateway.
+    """Return the common names of the certificates that the chart's TLS Job creates.
 
-    [corda-certs-gen/templates/job.yaml]
+    The result is empty if there is no gateway. [corda-certs-gen/templates/job.yaml]
     """
     domain = domain_of(network, organization)
     if network.gateway.type == "none" or domain is None:
@@ -130,19 +133,19 @@ def certified_hosts(network: Network, organization: Organization, release: Named
 
 
 def service_name(network: Network) -> str:
-    """The release of the network's services, whose name is part of their hosts."""
+    """Return the release name of the network services, which is part of their hostnames."""
     first = founder(network)
     planned = CENM if is_enterprise(network) else first.name
     return first.release_names.get(planned, planned)
 
 
 def doorman_url(network: Network) -> str:
-    """The URL for the registration of nodes: a Service inside one cluster, or else the founder's gateway."""
+    """Return the URL where nodes register: the founder's gateway, or an in-cluster Service if there is no gateway."""
     return _make_service_url(network, "doorman", "idman")
 
 
 def network_map_url(network: Network) -> str:
-    """The URL with which nodes find each other."""
+    """Return the URL of the network map, which nodes use to discover each other."""
     return _make_service_url(network, "nms", "cenm-networkmap")
 
 
@@ -160,14 +163,14 @@ def _make_service_url(network: Network, service: str, enterprise_service: str) -
 
 
 def subject_of(organization: Organization) -> Subject:
-    """The organization's X.500 name."""
+    """Return the organization's X.500 name."""
     return organization.subject or default_subject(organization.name)
 
 
 def legal_name(organization: Organization, release: NamedRelease) -> Subject:
-    """A node's legal name, which must be unique in the network.
+    """Return a node's legal name, which must be unique in the network.
 
-    The first node has the organization's own name. Others have an additional organizational unit.
+    The first node uses the organization's own name. Other nodes and notaries get their own organizational unit.
     """
     if release.role == "node" and release.index == 0:
         return subject_of(organization)
@@ -176,27 +179,32 @@ def legal_name(organization: Organization, release: NamedRelease) -> Subject:
 
 
 def service_name_of_notary(organization: Organization, release: NamedRelease) -> Subject:
-    """The name with which a notary signs. It must differ from the node's own name."""
+    """Return the service name that a notary signs with, which must differ from its legal name."""
     return put_in_unit(
         subject_of(organization), "Notary Service" if release.index == 0 else f"Notary Service {release.index + 1}"
     )
 
 
 def list_notary_names(organization: Organization, release: NamedRelease) -> tuple[Subject, Subject]:
-    """The names by which the network's parameters can list a notary. They use that of its service if it has one."""
+    """Return both names under which the network parameters may list a notary.
+
+    They use the notary's service name if it has one, and its legal name otherwise.
+    """
     return service_name_of_notary(organization, release), legal_name(organization, release)
 
 
 def put_in_unit(subject: Subject, unit: str) -> Subject:
-    """The name with this organizational unit in place of its own."""
+    """Return `subject` with its organizational unit set to `unit`."""
     parts = [part for part in subject.split(",") if not part.upper().startswith("OU=")]
     position = next((i + 1 for i, part in enumerate(parts) if part.upper().startswith("O=")), 0)
     return ",".join([*parts[:position], f"OU={unit}", *parts[position:]])
 
 
 def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str, str, int]]:
-    """Triples (kind, name, limit) for the objects that the charts name after a release. A Job's name becomes a label
-    of its pods."""
+    """Yield (kind, name, length limit) for the objects that the charts name after a release.
+
+    Job names have the limit of a label value, because they are used as labels on the Job's pods.
+    """
     full_object_name = whole_name(release.chart, release.name)
     match release.chart:
         case "corda-network-service" | "corda-node":

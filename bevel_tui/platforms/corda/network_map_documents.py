@@ -1,7 +1,7 @@
-"""The documents of a Corda network map: who has published a node, when, and who is a notary. Pure.
+"""Extract node names, publication times and notaries from the documents of a Corda network map (no I/O).
 
-The map and its documents are signed binary data (AMQP 1.0) that contain names as plain text. Searching them is enough for
-these questions, and works with open-source and Enterprise maps.
+The map and its documents are signed binary data (AMQP 1.0) in which names appear as plain text. A byte search is
+therefore enough, and it works for both open-source and Enterprise maps.
 """
 
 from __future__ import annotations
@@ -11,30 +11,34 @@ from collections.abc import Iterable, Mapping, Sequence
 
 #: a serialized hash: a binary value (type 0xa0) of 32 bytes
 _HASH = re.compile(rb"\xa0\x20(.{32})", re.DOTALL)
-#: a whole number of 64 bits
+#: a 64-bit integer
 _LONG = re.compile(rb"(?=\x81(.{8}))", re.DOTALL)
-#: the most documents that are read of a large map
-_MOST = 500
+#: the maximum number of documents to read from a large map
+_MAX_DOCUMENTS = 500
 
 
 def read_hashes(network_map: bytes) -> list[str]:
-    """The hashes with which the documents of a map are requested, up to a limit."""
-    return [digest.hex().upper() for digest in dict.fromkeys(_HASH.findall(network_map))][:_MOST]
+    """Return the hashes that identify the documents in a network map, up to `_MAX_DOCUMENTS`."""
+    return [digest.hex().upper() for digest in dict.fromkeys(_HASH.findall(network_map))][:_MAX_DOCUMENTS]
 
 
 def read_publication_time(document: bytes, now: float) -> float | None:
-    """When a node published this document, in seconds since the epoch. None if it does not tell.
+    """Return when a node published `document`, in seconds since the epoch, or None if unknown.
 
-    The serial number of a node's document is the time in milliseconds [corda: NodeInfo.serial]. `now` excludes other numbers.
+    The document's serial number is a timestamp in milliseconds [corda: NodeInfo.serial]. `now` is used to rule out
+    numbers that cannot be timestamps.
     """
     numbers = (int.from_bytes(digits, "big") / 1000 for digits in _LONG.findall(document))
-    # Corda 1.0 is from October 2017
+    # Corda 1.0 was released in October 2017
     return max((number for number in numbers if 1.5e9 < number < now + 86400), default=None)
 
 
 def find_documents(names: Iterable[str], documents: Sequence[bytes]) -> Mapping[str, bytes]:
-    """The document of each node by its legal name. Names with more distinct text are searched first, because the document of
-    ``O=A,OU=Notary 2`` also contains all parts of ``O=A,OU=Notary`` and of ``O=A,OU=A``."""
+    """Return each node's document, keyed by legal name.
+
+    The most specific names are matched first, because the document for ``O=A,OU=Notary 2`` also contains every part of
+    ``O=A,OU=Notary`` and ``O=A,OU=A``.
+    """
     remaining_documents = list(documents)
     found_documents = {}
     for name in sorted(names, key=lambda name: -sum(map(len, _read_values(name)))):
@@ -46,7 +50,7 @@ def find_documents(names: Iterable[str], documents: Sequence[bytes]) -> Mapping[
 
 
 def is_named_in(name: str, document: bytes) -> bool:
-    """Whether a document contains all parts of a legal name."""
+    """Return whether `document` contains every part of the legal name `name`."""
     return all(value in document for value in _read_values(name))
 
 

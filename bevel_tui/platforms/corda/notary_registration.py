@@ -1,8 +1,8 @@
-"""A chart of bevel-tui that registers another organization's notary with the network map.
+"""bevel-tui's own chart for registering another organization's notary with the network map.
 
-Bevel lets each notary log in as the network map's administrator, so members would need that password and a public route
-to the administration. Here the notary only prints its signed description, which is public. A handoff copies it to the
-founder, whose Job logs in from inside the cluster.
+In Bevel, each notary logs in as the network map's administrator, so members would need that password and a public route
+to the admin API. With this chart, the notary only prints its signed node info, which is public. A handoff copies it to
+the founder, whose Job logs in from inside the cluster.
 """
 
 from __future__ import annotations
@@ -17,13 +17,16 @@ from bevel_tui.records.text.shell import read_script
 
 CHART = "corda-notary-registration"
 CONTAINER = "register-notary"
-#: the data key of the ConfigMap that has the name of the release
+#: the data key in the ConfigMap that is named after the release
 NODE_INFO = "nodeInfo"
 BEHAVIOUR = describe_pods("1.0.0", job_container(r"{release}", CONTAINER, 0.4, "corda-register-notary"))
 
 
 def make_job(chart: Chart) -> list[MutableObject]:
-    """The chart's only object. The pod policy replaces the sample password unless the network map has it."""
+    """Build the registration Job, the chart's only object.
+
+    The pod policy replaces the sample password, unless the network map still uses it.
+    """
     environment = {
         "NMS_URL": chart.text("networkMap.url"),
         "NMS_SERVICE": chart.text("networkMap.service"),

@@ -1,7 +1,7 @@
-"""The passwords of a closed Corda organization, open source and Enterprise: where each is stored, and who gets it.
+"""Plan where the passwords of a closed Corda or Corda Enterprise organization are stored and who receives them.
 
-Each node has its own passwords for key stores and database. They cannot be changed afterwards, so a node that was
-created with the samples of Bevel's charts keeps them, and a node that is added later gets random ones.
+Each node has its own keystore and database passwords. These cannot be changed later, so a node that was created with
+the sample passwords from Bevel's charts keeps them, while nodes added later get random ones.
 """
 
 from __future__ import annotations
@@ -17,20 +17,20 @@ from bevel_tui.platforms.corda import names
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ObjectRef, Password, SecretValue, Step
 
-#: The Secrets with generated passwords and with that of the preset. They differ, so that a changed preset overwrites nothing.
+#: Generated passwords and the preset's password use separate Secrets, so that a preset change overwrites nothing.
 GENERATED = "corda-passwords"
 FROM_PRESET = "corda-preset-password"
-#: data keys for the whole organization: the nodes' RPC user, and the administrator of doorman and network map
+#: data keys of the organization-wide passwords: the nodes' RPC user, and the doorman and network map administrator
 RPC = "rpc"
 ADMIN = "network-admin"
 
-#: the samples that protect a release's data, by chart and purpose [values.yaml of each chart]
+#: the sample passwords that protect a release's data, by chart and purpose [values.yaml of each chart]
 STORED_SAMPLES = {
     "corda-network-service": {"database": "newdbnm"},
     "corda-node": {"keystore": "newpass", "truststore": "newtrustpass", "database": "admin"},
     "enterprise-node": {"keystore": "trustpass", "truststore": "cordacadevpass", "database": "node-db-password"},
 }
-#: the sample for the administrator of doorman and network map
+#: the sample password of the doorman and network map administrator
 ADMIN_SAMPLE = "admin"
 SAMPLES = frozenset(
     {
@@ -44,20 +44,26 @@ SAMPLES = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Passwords:
-    """The passwords of one organization. `preset` is the preset's password, which replaces all generated ones."""
+    """The passwords of one organization.
+
+    If the preset sets a password (`preset`), it is used instead of all generated ones.
+    """
 
     network: Network
     organization: Organization
     preset: SecretValue | None
 
     def plan_step(self) -> Step:
-        """The step that writes the Secret."""
+        """Return the step that writes the passwords to a Secret."""
         if self.preset is not None:
             return release_steps.secret_step(self.network, self.organization, FROM_PRESET, (("password", self.preset),))
         return plan_passwords(self.network, self.organization, GENERATED, self._list_generated(), protects_keys=True)
 
     def make_variable(self, name: str, key: str, *containers: str) -> PasswordVariable:
-        """The variable `name` with the password of a data key, which is `RPC`, `ADMIN` or ``<release>-<purpose>``."""
+        """Return the environment variable `name`, set to the password stored under `key`.
+
+        `key` is `RPC`, `ADMIN` or ``<release>-<purpose>``.
+        """
         if self.preset is not None:
             return PasswordVariable(name, FROM_PRESET, "password", containers)
         return PasswordVariable(name, GENERATED, key, containers)

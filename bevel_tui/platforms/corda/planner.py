@@ -1,8 +1,9 @@
-"""The steps of an open-source Corda network.
+"""Plan the deployment steps of an open-source Corda network.
 
-The first organization runs the doorman and the network map. Notaries of all organizations register with the network
-map. Nodes are installed after them, because they take the network's parameters from it. Behind a gateway, the other
-organizations get copies of both services' certificates, because Java trusts only certificates in its trust store.
+The first organization runs the doorman and the network map, with which the notaries of all organizations register.
+Nodes are installed after the notaries, because they fetch the network parameters from the network map. Behind a
+gateway, the other organizations get copies of both services' certificates, because Java only trusts certificates in its
+truststore.
 """
 
 from __future__ import annotations
@@ -33,10 +34,10 @@ from bevel_tui.records.steps import ContainerLog, EarlierForm, HandoffStep, Prod
 behaviours = BEHAVIOURS
 manifests = expected_objects.manifests
 
-#: the user that the chart creates in the database; its default for the network map is a user that does not exist
+#: the database user that the chart creates; the chart's default user for the network map does not exist
 DB_USER = "doorman"
 
-#: seconds for a notary's first start, including Java's, until it is registered with the network map
+#: timeout in seconds for a new notary to start, including the JVM, and register with the network map
 REGISTERED_WITHIN = 900.0
 
 SERVICE_KEYS = (
@@ -65,7 +66,7 @@ class _OpenSourcePlanner(CordaPlanner):
     # ------------------------------------------------------------ certificates of doorman and network map
 
     def handoffs(self, organization: Organization) -> tuple[HandoffStep, ...]:
-        """Copy the two public certificates, which stay base64 as in their Secrets."""
+        """Return the handoffs that copy the doorman and network map certificates, still base64-encoded."""
         if not self.exposed or not is_joining(self.network, organization):
             return ()
         first = founder(self.network)
@@ -91,7 +92,8 @@ class _OpenSourcePlanner(CordaPlanner):
         password = self.password
         name = release.name
         make_variable = self.passwords(organization).make_variable
-        # one value is both the database's own variable and a word in three scripts, so they share the variable's name
+        # one chart value sets the database's environment variable and appears in three scripts, so all use the same
+        # name
         database = make_variable("MONGO_INITDB_ROOT_PASSWORD", f"{name}-database", "mongodb", "doorman", "nms")
         admin = make_variable("ADMIN_PASSWORD", ADMIN, "doorman", "nms")
         secret: dict[str, object] = {} if password is None else {"authPassword": password, "dbPassword": password}
@@ -100,7 +102,7 @@ class _OpenSourcePlanner(CordaPlanner):
         values: dict[str, object] = {
             "global": self.global_values(organization, proxy=self.proxy(organization)),
             "storage": self.storage_values(organization, size="1Gi", dbSize="1Gi"),
-            # identities and signed data belong together, so both are deleted only with --purge-data
+            # keys and the data they signed belong together, so both are only deleted with --purge-data
             "settings": {"removeKeysOnDelete": False},
             "doorman": {"username": DB_USER, **secret},
             "nms": {"username": DB_USER, **secret},
@@ -129,8 +131,10 @@ class _OpenSourcePlanner(CordaPlanner):
     # ------------------------------------------------------------ nodes
 
     def node_needs(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        """Nodes need all notaries, because a new notary changes the network's parameters, and running nodes would
-        stop."""
+        """Return the IDs of the steps that a node or notary depends on.
+
+        Nodes wait for all notaries, because a new notary changes the network parameters, which stops running nodes.
+        """
         notaries = (*self.notaries, *self.registration_ids) if release.role == "node" else ()
         return (*self.founders("network-service"), *self.reachable, *notaries)
 
@@ -138,7 +142,7 @@ class _OpenSourcePlanner(CordaPlanner):
         make_variable = self.passwords(organization).make_variable
         name = release.name
         passwords = [
-            # the registration creates the stores with Corda's default passwords, and then changes them to these
+            # registration creates the keystores with Corda's default passwords and then changes them to these
             make_variable("KEYSTORE_PASSWORD", f"{name}-keystore", "init-registration"),
             make_variable("TRUSTSTORE_PASSWORD", f"{name}-truststore", "init-registration"),
             make_variable("CONF_KEYSTOREPASSWORD", f"{name}-keystore", "node"),
@@ -152,7 +156,7 @@ class _OpenSourcePlanner(CordaPlanner):
         return PodNeeds((*vault_login, STORE_KEYS_CONTAINER), passwords)
 
     def node(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
-        # a running node of version 0.1.0 is registered already
+        # a node that bevel-tui 0.1.0 deployed is already registered
         step = _add_earlier_form(REGISTRATION_CHECKED, super().node(organization, release))
         is_handed = release in self.list_handed_notaries(organization)
         return correct_node(step, is_notary=release.role == "notary", is_registered_by_founder=is_handed)
@@ -177,7 +181,7 @@ class _OpenSourcePlanner(CordaPlanner):
             if self.is_own_notary(organization, release):
                 notary["adminURL"] = f"{'https' if self.exposed else 'http'}://{self.network_map_service}"
         elif password is not None:
-            # a notary uses its database's password for the login at the network map
+            # a notary logs in to the network map with its database password
             conf |= dict.fromkeys(("keystorePassword", "truststorePassword", "dataSourcePassword"), password)
             conf["rpcUser"] = [{"name": "nodeoperations", "password": password, "permissions": ["ALL"]}]
         jars = [] if apps is None else [{"jar": {"url": url}} for url in apps.jars]
@@ -188,7 +192,10 @@ class _OpenSourcePlanner(CordaPlanner):
         }
 
     def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
-        """An open notary's Secret is complete only after its registration with the network map."""
+        """Return the Secret with the node's keys.
+
+        In an open organization, a notary's Secret is not complete until it has registered with the network map.
+        """
         ref = self.locate(organization, "Secret", f"{release.name}-certs")
         product = Produced(ref, NODE_KEYS, PRIVATE_NODE_KEYS, keep=True)
         if release.role == "notary":
@@ -199,28 +206,32 @@ class _OpenSourcePlanner(CordaPlanner):
 
     @property
     def network_map_service(self) -> str:
-        """``host:port`` of the network map inside the founder's cluster."""
+        """The ``host:port`` of the network map inside the founder's cluster."""
         namespace = namespace_of(self.network, founder(self.network))
         return f"{names.service_name(self.network)}-nms.{namespace}:{names.SERVICE_PORT}"
 
     def is_own_notary(self, organization: Organization, release: NamedRelease) -> bool:
-        """Whether a release is a notary of the founder, which can have the password of the network map's administrator."""
+        """Return whether a release is one of the founder's notaries, which may have the network map's admin password."""
         return release.role == "notary" and not is_joining(self.network, organization)
 
     def list_handed_notaries(self, organization: Organization) -> list[NamedRelease]:
-        """The notaries of an organization that the founder registers (`notary_registration`)."""
+        """Return the organization's notaries that the founder registers on its behalf (see `notary_registration`)."""
         if not organization.is_closed or not is_joining(self.network, organization):
             return []
         return [release for release in names.releases(self.network, organization) if release.role == "notary"]
 
     @property
     def registration_ids(self) -> tuple[str, ...]:
-        """The steps with which the founder registers notaries."""
+        """The IDs of the steps in which the founder registers other organizations' notaries."""
         notaries = (notary for member in self.network.organizations for notary in self.list_handed_notaries(member))
         return tuple(self.id(founder(self.network), f"register-{notary.name}") for notary in notaries)
 
     def has_password_secret(self, organization: Organization) -> bool:
-        """An open founder needs the preset's password in a Secret to register the notaries of closed organizations."""
+        """Return whether an organization's passwords are stored in a Secret.
+
+        Besides closed organizations, an open founder needs the preset's password in a Secret in order to register the
+        notaries of closed organizations.
+        """
         registers = (
             self.password is not None and not is_joining(self.network, organization) and bool(self.registration_ids)
         )
@@ -232,7 +243,7 @@ class _OpenSourcePlanner(CordaPlanner):
             yield from self.plan_registration(organization, notary)
 
     def plan_registration(self, organization: Organization, notary: NamedRelease) -> tuple[HandoffStep, ReleaseStep]:
-        """Copy a notary's description from its log to the founder, and register it there."""
+        """Return the steps that copy a notary's node info from its log to the founder and register it there."""
         network = self.network
         first = founder(self.network)
         name = f"register-{notary.name}"
@@ -270,6 +281,6 @@ steps = _OpenSourcePlanner.plan
 
 
 def _add_earlier_form(patch: str, step: ReleaseStep) -> ReleaseStep:
-    """The step, with its form in earlier versions of bevel-tui, which did not have this patch."""
+    """Record the form that `step` had in earlier versions of bevel-tui, which did not apply `patch`."""
     earlier_patches = tuple(step_patch for step_patch in step.patches if step_patch != patch)
     return replace(step, earlier=(EarlierForm(step.values, earlier_patches),))

@@ -1,4 +1,4 @@
-"""Requests for the services of a Corda network."""
+"""HTTP probes for the doorman and network map of a Corda network."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bevel_tui.tasks import gather_or_stop
 
 
 async def network_map(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """Request GET /network-map from a Corda network map. It answers everybody, or only members."""
+    """Probe a network map with GET /network-map. HTTP 401 counts as healthy, because the map may be members-only."""
     phases: dict[str, float] = {}
     response = await http(target, trust, endpoint.over_tls, phases, path="/network-map")
     must_be_served(response, target, phases)
@@ -27,7 +27,10 @@ async def network_map(endpoint: Endpoint, target: Target, trust: Trust | None) -
 
 
 async def doorman(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """Accept any answer of a Corda doorman or identity manager, because its only public path expects a request to sign."""
+    """Probe a Corda doorman or identity manager.
+
+    Any status below 500 counts as healthy, because the only public path expects a certificate signing request.
+    """
     phases: dict[str, float] = {}
     response = await http(target, trust, endpoint.over_tls, phases, path="/certificate")
     must_be_served(response, target, phases)
@@ -38,19 +41,22 @@ async def doorman(endpoint: Endpoint, target: Target, trust: Trust | None) -> Pr
 
 
 async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """Ask an open-source doorman or network map for its notaries, the part of its administration that needs no login."""
+    """Check whether the gateway exposes the admin API of an open-source doorman or network map.
+
+    This requests the list of notaries, which is the part of that API that needs no login.
+    """
     phases: dict[str, float] = {}
     response = await http(target, trust, endpoint.over_tls, phases, path="/admin/api/notaries")
     evidence = (*target.route, f"/admin/api/notaries: HTTP {response.status}")
     if response.status == 200:
-        words = "the gateway publishes its administration, where one password lets anyone add notaries and remove nodes"
+        words = "the gateway exposes its admin API, where anyone with the password can add notaries and remove nodes"
         return ProbeResult(words, evidence, phases, warning=True, code="exposure-admin-route")
-    return ProbeResult("the gateway does not publish its administration", evidence, phases)
+    return ProbeResult("the gateway does not expose its admin API", evidence, phases)
 
 
 @dataclass(frozen=True, slots=True)
 class MapReader:
-    """The public documents of a network map. Its methods raise ProbeError."""
+    """Downloads the public documents of a network map. The methods raise ProbeError if a request fails."""
 
     target: Target
     trust: Trust | None
@@ -58,21 +64,22 @@ class MapReader:
     phases: dict[str, float] = field(default_factory=dict)
 
     async def read(self, path: str = "") -> bytes:
-        """The map itself, or a document below it. Empty if the map does not have it."""
+        """Return the network map, or the document at `path` under it. Return empty bytes if it is not available."""
         response = await http(self.target, self.trust, self.over_tls, self.phases, path=f"/network-map{path}")
         return response.body if response.status == 200 else b""
 
     async def read_all(self, kind: str, hashes: Sequence[str]) -> list[bytes]:
-        """The documents of a kind that have one of these hashes."""
+        """Return the documents of the given kind for `hashes`, skipping any that do not exist."""
         return list(filter(None, await gather_or_stop(*(self.read(f"/{kind}/{digest}") for digest in hashes))))
 
 
 async def check_listed_nodes(
     target: Target, trust: Trust | None, *, over_tls: bool, nodes: Sequence[str], notaries: Sequence[str]
 ) -> ProbeResult:
-    """Whether the network map contains every node, by legal name, and a notary.
+    """Check that the network map lists every node by its legal name, and at least one notary.
 
-    If none of the names is in any document, the format is unknown, and no node is reported as missing.
+    If none of the names appears in any document, the format is assumed to be unknown and no node is reported as
+    missing.
     """
     documents = MapReader(target, trust, over_tls)
     hashes = read_hashes(await documents.read())

@@ -1,4 +1,4 @@
-"""Rules for Corda, open source and Enterprise: notaries, legal names, certificates, licensed images."""
+"""Validation rules for Corda and Corda Enterprise presets: notaries, legal names, certificates and licensed images."""
 
 from __future__ import annotations
 
@@ -20,8 +20,8 @@ from bevel_tui.platforms.corda.settings import Corda
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
-#: attributes of a legal name, with the most characters. Corda requires less than 64 (CordaX500Name); openssl limits O
-#: (RFC 5280, ub-organization-name)
+#: the maximum length of each attribute of a legal name. Corda requires fewer than 64 characters (CordaX500Name), and
+#: openssl sets the limit for O (RFC 5280, ub-organization-name)
 LENGTHS = {"CN": 63, "OU": 63, "O": 64, "L": 63, "ST": 63, "C": 2}
 MANDATORY = ("O", "L", "C")
 #: characters that Corda or X.500 forbid in names, or that end a string in the charts' scripts or in node.conf
@@ -39,7 +39,7 @@ UZ VA VC VE VG VI VN VU WF WS YE YT ZA ZM ZW ZZ
 
 
 def check_notaries(network: Network) -> Iterator[PresetProblem]:
-    """A network needs a notary. Enterprise's network map starts from the notaries in its own namespace."""
+    """Check that the network has a notary, and that in Enterprise only the first organization has any."""
     first = founder(network)
     holders = [i for i, o in enumerate(network.organizations) if names.roles(o).notaries]
     if not holders:
@@ -58,7 +58,7 @@ def check_notaries(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_nodes(network: Network) -> Iterator[PresetProblem]:
-    """Every organization except the first one, which runs the services, needs a node."""
+    """Check that every organization has a node or notary, except the first one, which runs the services."""
     for i, organization in enumerate(network.organizations[1:], start=1):
         roles = names.roles(organization)
         if roles.nodes + roles.notaries == 0:
@@ -68,7 +68,7 @@ def check_nodes(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_legal_names(network: Network) -> Iterator[PresetProblem]:
-    """Subjects must be valid legal names, and each node of a network needs a different one."""
+    """Check that all subjects are valid legal names and that no two nodes share a name."""
     owners_by_name: dict[str, str] = {}
     for i, organization in enumerate(network.organizations):
         path: YamlPath = ("organizations", i, "subject" if organization.subject else "name")
@@ -91,12 +91,12 @@ def check_legal_names(network: Network) -> Iterator[PresetProblem]:
 
 
 def find_name_problem(subject: str) -> str | None:
-    """The reason why Corda refuses a legal name, or None. [Corda's rules for node names]"""
+    """Return why Corda would reject a legal name, or None if it is valid. [Corda's rules for node names]"""
     parts = [part.partition("=")[::2] for part in subject.split(",")]
     keys = [key.strip().upper() for key, _ in parts]
     for key in MANDATORY:
         if key not in keys:
-            return f"a legal name needs {key}"
+            return f"a legal name must contain {key}"
     for key in keys:
         if key not in LENGTHS:
             return f"a legal name cannot contain {key}"
@@ -114,7 +114,7 @@ def _find_value_problem(key: str, value: str) -> str | None:
         return f"{key} has leading, trailing or repeated spaces"
     if FORBIDDEN.search(value):
         return f"{key} contains a character that is not allowed in legal names"
-    if value.startswith("#"):  # X.500 reads hexadecimal digits after it
+    if value.startswith("#"):  # in X.500, this introduces a hexadecimal value
         return f"{key} starts with #"
     if key == "O" and value != unicodedata.normalize("NFKC", value):
         return "O contains a character that Corda does not accept, because its Unicode normal form (NFKC) is different"
@@ -135,12 +135,12 @@ def _find_country_problem(code: str) -> str | None:
 
 
 def _normalize_name(subject: str) -> str:
-    """A common form for all spellings of a name."""
+    """Normalize the spacing and attribute order of a legal name, so that equivalent names compare equal."""
     return ",".join(sorted(part.strip() for part in subject.split(",")))
 
 
 def check_version(network: Network) -> Iterator[PresetProblem]:
-    """The chart must be able to start the nodes."""
+    """Check that Bevel's chart can run the requested version of Corda."""
     if not isinstance(network.platform, Corda):
         return
     if (parse_version(network.platform.version) or (4,)) >= (5,):
@@ -154,7 +154,7 @@ def check_version(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
-    """Common names in the gateway's certificates have a length limit."""
+    """Check that the common names in the gateway certificates are within the length limit."""
     yield from shared_names.check_common_names(
         network,
         lambda organization: [
@@ -166,7 +166,7 @@ def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_licence(network: Network) -> Iterator[PresetProblem]:
-    """Enterprise's images need a licence."""
+    """Warn if a Corda Enterprise preset has no registry from which to pull the licensed images."""
     if names.is_enterprise(network) and network.registry is None:
         yield warning(
             "licensed-images",

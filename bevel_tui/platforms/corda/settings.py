@@ -1,4 +1,4 @@
-"""The preset's settings for a Corda network and its organizations, open source or Enterprise."""
+"""Preset settings for Corda and Corda Enterprise networks and their organizations."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Corda(PlatformSettings):
     password: SecretRef | None = Field(
         None,
         description=(
-            "Shared password for key stores, databases, the network map's administrator and the nodes' RPC user."
+            "Shared password for keystores, databases, the network map's administrator and the nodes' RPC user."
             " It must consist of at least 6 letters and digits. Default: each organization gets random passwords."
         ),
     )
@@ -58,7 +58,7 @@ class CordaEnterprise(PlatformSettings):
     password: SecretRef | None = Field(
         None,
         description=(
-            "Shared password for the nodes' key stores, databases and RPC users. It must consist of at least 6 letters and digits. "
+            "Shared password for the nodes' keystores, databases and RPC users. It must consist of at least 6 letters and digits. "
             "Default: each organization gets random passwords. Bevel's charts hard-code the network manager's own passwords."
         ),
     )
@@ -66,7 +66,10 @@ class CordaEnterprise(PlatformSettings):
 
 
 class CordaRoles(Model):
-    """An organization's Corda nodes, open source or Enterprise. The first organization runs the network's services."""
+    """An organization's nodes in a Corda or Corda Enterprise network.
+
+    The first organization also runs the network services.
+    """
 
     notaries: Annotated[int, Field(ge=0, le=9)] = Field(
         0, description="Number of notaries. With Corda Enterprise, only the first organization can have notaries."

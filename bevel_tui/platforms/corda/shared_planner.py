@@ -1,7 +1,7 @@
-"""The common planner for open-source Corda and Corda Enterprise.
+"""The base planner for open-source Corda and Corda Enterprise.
 
-The first organization runs the services for registration and discovery. All notaries follow, then all nodes, each
-organization in its own namespace. The planners of both platforms extend this class with the differences between their
+The first organization's registration and discovery services are installed first, then all notaries, and then all nodes.
+Each organization has its own namespace. Each platform subclasses the planner to handle the differences between their
 charts.
 """
 
@@ -36,54 +36,54 @@ from bevel_tui.records.steps import (
     Step,
 )
 
-#: the login for the CorDapps' server; corda-node mounts it even without CorDapps
+#: the Secret with the credentials for downloading CorDapps; corda-node mounts it even if there are none
 MAVEN = "maven-secrets"
 
 
 class PodNeeds(NamedTuple):
-    """The arguments of `apply_pod_policy`: the containers that get a token, and the variables with passwords."""
+    """Arguments for `apply_pod_policy`: the containers that get an API token, and the password variables."""
 
     token_for: Sequence[str] = ()
     passwords: Sequence[PasswordVariable] = ()
 
     def apply_to(self, step: ReleaseStep) -> ReleaseStep:
-        """The step with the pod policy, and with the need for the Secret of its passwords."""
+        """Return `step` with the pod policy applied and with a dependency on the Secret that holds its passwords."""
         secret_steps = {secret_id(step.cluster, str(step.namespace), password.secret) for password in self.passwords}
         step = replace(step, needs=(*step.needs, *secret_steps))
         return apply_pod_policy(step, token_for=self.token_for, passwords=self.passwords)
 
 
 class CordaPlanner(NetworkPlanner):
-    """Plans one network. Behind a gateway, all services and nodes use TLS."""
+    """Base class for planning a Corda network. Behind a gateway, all services and nodes use TLS."""
 
     # ------------------------------------------------------------ differences between the platforms
 
     @abstractmethod
     def handoffs(self, organization: Organization) -> tuple[HandoffStep, ...]:
-        """The material that an organization gets from the founder."""
+        """Return the handoffs that copy certificates from the founder to an organization."""
 
     @abstractmethod
     def services(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
-        """The network's services. `release` has the role network-service or network-map."""
+        """Return the step that installs a network service. `release` has the role network-service or network-map."""
 
     @abstractmethod
     def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
-        """A node's values except `global`, `storage` and `tls`."""
+        """Return a node's chart values, apart from `global`, `storage` and `tls`."""
 
     @abstractmethod
     def node_products(self, organization: Organization, release: NamedRelease) -> tuple[Produced, ...]:
-        """The objects that a node's pods write, except its certificate for the gateway."""
+        """Return the objects that a node's pods create, apart from its gateway certificate."""
 
     @abstractmethod
     def node_needs(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        """The releases and handoffs that a notary or node needs, except the namespace's first release."""
+        """Return the IDs of the steps that a node or notary depends on, apart from the namespace's init release."""
 
     @abstractmethod
     def node_policy(self, organization: Organization, release: NamedRelease) -> PodNeeds:
-        """What the pod of a closed organization's node needs."""
+        """Return the API tokens and passwords that a node's pod needs in a closed organization."""
 
     def node_lane(self, organization: Organization, release: NamedRelease) -> str | None:
-        """The lane for objects that only one node at a time may write."""
+        """Return the lane that serializes nodes writing to a shared object, or None if they can run in parallel."""
         return None
 
     # ------------------------------------------------------------ steps
@@ -107,11 +107,11 @@ class CordaPlanner(NetworkPlanner):
                     yield self.node(organization, release)
 
     def passwords(self, organization: Organization) -> Passwords:
-        """The passwords of an organization that has their Secret."""
+        """Return an organization's passwords. Only valid if `has_password_secret` is true for it."""
         return Passwords(self.network, organization, self.password)
 
     def has_password_secret(self, organization: Organization) -> bool:
-        """Whether an organization's passwords are in a Secret."""
+        """Return whether an organization's passwords are stored in a Secret."""
         return organization.is_closed
 
     def release(
@@ -123,7 +123,10 @@ class CordaPlanner(NetworkPlanner):
         policy: PodNeeds | None = None,
         **more: Any,
     ) -> ReleaseStep:
-        """A release of a chart of Bevel. `sub_charts` also get the pull secret. `policy` applies to a closed organization."""
+        """Return the step that installs one of Bevel's charts.
+
+        The pull secret is also passed to `sub_charts`. `policy` is only applied if the organization is closed.
+        """
         traits = {
             table.CLOSED: organization.is_closed,
             table.EXPOSED: self.exposed,
@@ -138,7 +141,7 @@ class CordaPlanner(NetworkPlanner):
     def first(
         self, organization: Organization, release: NamedRelease, handoffs: tuple[HandoffStep, ...]
     ) -> ReleaseStep:
-        """The first release of a namespace: ServiceAccount, roles, scripts."""
+        """Return the step for a namespace's init release, which creates the ServiceAccount, roles and scripts."""
         files = {handoff.id: handoff.target_file for handoff in handoffs if handoff.target_file}
         values: dict[str, object] = {"global": self.global_values(organization, first=True)}
         if files:
@@ -152,11 +155,14 @@ class CordaPlanner(NetworkPlanner):
         return replace(step, values={key: value for key, value in step.values.items() if key != "image"})
 
     def wants_maven(self, organization: Organization) -> bool:
-        """Whether an organization's nodes mount the login for CorDapps."""
+        """Return whether an organization's nodes mount the credentials for downloading CorDapps."""
         return self.platform.cordapps is not None
 
     def maven(self, organization: Organization) -> SecretStep:
-        """The login for CorDapps. If corda-node mounts it without need, it is a dummy."""
+        """Return the step that stores the credentials for downloading CorDapps.
+
+        If there are no CorDapps, it stores dummy values, because corda-node mounts the Secret regardless.
+        """
         apps = self.platform.cordapps
         login: release_steps.Data = (("username", "none"), ("password", "none"))
         if apps is not None:
@@ -169,7 +175,7 @@ class CordaPlanner(NetworkPlanner):
     # ------------------------------------------------------------ nodes
 
     def node(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
-        """A notary or a node."""
+        """Return the step that installs a node or notary."""
         name = release.name
         gateway = release_steps.gateway_needs(self.network, organization.cluster)
         proxy = {**self.proxy(organization), "p2p": self.find_port(organization, name) if self.exposed else P2P_PORT}
@@ -198,7 +204,7 @@ class CordaPlanner(NetworkPlanner):
         )
 
     def route(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
-        """The route from the gateway's p2p port to a node, in a chart of bevel-tui."""
+        """Return the step that routes the gateway's p2p port to a node, using bevel-tui's own chart."""
         node = release.name.removesuffix("-p2p")
         published = f"{node}.{self.suffix(organization)}", self.find_port(organization, node)
         endpoint = self.describe_endpoint(organization, node, "p2p", (node, P2P_PORT), published)
@@ -208,7 +214,7 @@ class CordaPlanner(NetworkPlanner):
             needs=(self.init(organization), *release_steps.gateway_needs(self.network, organization.cluster)),
             origin="own",
             values=p2p_route_chart.values(*published, endpoint.service),
-            about="Bevel's chart has no route to the port at which other clusters reach the node",
+            about="Bevel's chart does not route the p2p port that other clusters connect to",
             endpoints=(endpoint,),
         )
         return self.finish_step(step)
@@ -217,61 +223,66 @@ class CordaPlanner(NetworkPlanner):
 
     @property
     def platform(self) -> Corda | CordaEnterprise:
-        """The platform's settings."""
+        """The network's Corda settings."""
         return names.read_settings(self.network)
 
     @property
     def password(self) -> SecretValue | None:
-        """The preset's password, which the charts' scripts use without quotes."""
+        """The preset's password, which the charts' scripts use unquoted."""
         return release_steps.unquoted_reference(self.platform.password)
 
     def init(self, organization: Organization) -> str:
-        """The id of the first release's step in an organization's namespace."""
+        """Return the step ID of an organization's init release."""
         return self.id(organization, names.releases(self.network, organization)[0].name)
 
     def founders(self, role: str) -> tuple[str, ...]:
-        """The steps of the founder's releases with a role."""
+        """Return the step IDs of the founder's releases that have the given role."""
         first = founder(self.network)
         return tuple(self.id(first, r.name) for r in names.releases(self.network, first) if r.role == role)
 
     @property
     def notaries(self) -> tuple[str, ...]:
-        """The steps of all notaries."""
+        """The step IDs of all notaries."""
         parties = names.list_parties(self.network)
         return tuple(self.id(owner, release.name) for owner, release in parties if release.role == "notary")
 
     @property
     def reachable(self) -> tuple[str, ...]:
-        """The steps after which nodes can resolve the services' names."""
+        """The IDs of the steps that must finish before nodes can resolve the hostnames of the network services."""
         return (dns_step_id(founder(self.network).cluster),) if self.exposed else ()
 
     def suffix(self, organization: Organization) -> str:
-        """global.proxy.externalUrlSuffix: the part after a release's name in published addresses."""
+        """Return ``global.proxy.externalUrlSuffix``, which follows the release name in advertised addresses."""
         domain = domain_of(self.network, organization)
         if self.exposed and domain is not None:
             return domain
         return f"{namespace_of(self.network, organization)}.svc.cluster.local"
 
     def proxy(self, organization: Organization) -> dict[str, object]:
-        """The `global.proxy` tree."""
+        """Return the `global.proxy` values."""
         return {"provider": self.network.gateway.type, "externalUrlSuffix": self.suffix(organization)}
 
     def tls(self, release: NamedRelease, *, services: bool = False) -> dict[str, object]:
-        """The `tls` tree. Without a given name, the Job has one fixed name per namespace."""
+        """Return the `tls` values.
+
+        They override the Job's name, which would otherwise be the same for every release in a namespace.
+        """
         if not self.exposed:
             return {"enabled": False}
         more = {"settings": {"networkServices": True}} if services else {}
         return {"enabled": True, "nameOverride": f"{release.name}-tls", **more}
 
     def tls_products(self, organization: Organization, *secrets: str) -> tuple[Produced, ...]:
-        """The Secrets of the TLS Job. None without a gateway."""
+        """Return the Secrets that the TLS Job creates, or an empty tuple if there is no gateway."""
         refs = (self.locate(organization, "Secret", name) for name in secrets)
         return tuple(Produced(ref, ("tls.crt", "tls.key"), ("tls.key",)) for ref in refs) if self.exposed else ()
 
     # ------------------------------------------------------------ endpoints
 
     def node_endpoint(self, organization: Organization, node: str) -> Endpoint:
-        """The endpoint of a node: HTTPS with its certificate, or p2p inside a cluster."""
+        """Return a node's endpoint: HTTPS with the node's certificate behind a gateway, or else the in-cluster p2p
+        port.
+        """
         if not self.exposed:
             return self.describe_endpoint(organization, node, "p2p", (node, P2P_PORT))
         endpoint = self.describe_endpoint(organization, node, "https", (node, P2P_PORT), probe="tls")
@@ -284,7 +295,10 @@ class CordaPlanner(NetworkPlanner):
         what: Literal["doorman", "network-map"],
         backend: tuple[str, int],
     ) -> Endpoint:
-        """The endpoint of the doorman (identity manager) or network map. `backend` is its Service and port."""
+        """Return the endpoint of the doorman (identity manager) or network map.
+
+        `backend` is its Service name and port.
+        """
         endpoint = self.describe_endpoint(organization, release, what, backend, protocol="http", probe=what)
         if not self.exposed:
             return endpoint
@@ -292,7 +306,7 @@ class CordaPlanner(NetworkPlanner):
         return self.publish(organization, endpoint, f"{names.service_name(self.network)}-{short}", secret)
 
     def publish(self, organization: Organization, endpoint: Endpoint, label: str, secret: str) -> Endpoint:
-        """The endpoint at the gateway's host that begins with `label`, with the certificate in `secret`."""
+        """Return `endpoint` as the gateway exposes it at ``<label>.<suffix>``, with the certificate in `secret`."""
         host = f"{label}.{self.suffix(organization)}"
         trust = (self.locate(organization, "Secret", secret), "tls.crt")
         return replace(endpoint, host=host, port=names.HTTPS_PORT, protocol="https", trust=trust, exposed=True)

@@ -1,4 +1,4 @@
-"""R3 Corda Enterprise. Its record states only what differs from open-source Corda."""
+"""The platform definition for R3 Corda Enterprise, which overrides only what differs from open-source Corda."""
 
 from __future__ import annotations
 

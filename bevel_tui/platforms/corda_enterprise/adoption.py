@@ -1,4 +1,4 @@
-"""Describe a running Corda Enterprise network from its releases. Pure."""
+"""Derive a preset from the releases of a running Corda Enterprise network (no I/O)."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ shared = _CHARTS.shared
 
 
 def describe(places: Sequence[AdoptedNamespace]) -> Description:
-    """See `Adoption.describe`."""
+    """Derive the preset's settings, including the CENM version and image registry. See `Adoption.describe`."""
     description = _CHARTS.describe(places)
     services = list_installed(places, "cenm")[0]
     images = {node.text("image.node.repository") for node in list_installed(places, "enterprise-node")} - {""}

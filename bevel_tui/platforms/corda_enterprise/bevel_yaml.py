@@ -1,4 +1,4 @@
-"""Corda Enterprise in network.yaml: like Corda, with images of R3."""
+"""Import and export Corda Enterprise in network.yaml. It works like open-source Corda, but uses R3's images."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Reduced manifests of cenm and cenm-networkmap, the services of a Corda Enterprise network."""
+"""Simplified manifests of the cenm and cenm-networkmap charts, which run Corda Enterprise's network services."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ CLAIMS = {
 
 
 def cenm(chart: Chart) -> list[MutableObject]:
-    """Keys, authentication, gateway, zone, signer and identity manager, all in one chart."""
+    """Build the objects of the cenm chart: the PKI Job and the auth, gateway, zone, signer and identity services."""
     return [
         shared_charts.storage_class(chart),
         chart_parts.cleanup_job(chart, CERTS, "settings.removeKeysOnDelete"),
@@ -52,7 +52,7 @@ def cenm(chart: Chart) -> list[MutableObject]:
 
 
 def _read_image(chart: Chart, path: str, name: str) -> str:
-    """The image at a path of the values."""
+    """Return the image reference that the chart values specify under `path`."""
     return f"{chart.text(f'{path}.repository', f'corda/enterprise-{name}')}:{chart.text(f'{path}.tag', TAG)}"
 
 
@@ -83,10 +83,10 @@ def _make_service(
     files: Mapping[str, str],
     *,
     init: Sequence[MutableObject] = (),
-    beside: Sequence[MutableObject] = (),
+    sidecars: Sequence[MutableObject] = (),
     volumes: Sequence[MutableObject] = (),
 ) -> tuple[MutableObject, MutableObject, MutableObject]:
-    """The ConfigMap with a service's files, its Service, and its StatefulSet. `beside` are further containers."""
+    """Build the ConfigMap, Service and StatefulSet of a CENM service."""
     own_chart = part == "networkmap"
     name, path = (f"cenm-{part}", "image") if own_chart else (part, f"{part}.image")
     fullname = whole_name(name, chart.release)
@@ -105,7 +105,7 @@ def _make_service(
         fullname,
         part,
         part,
-        [*beside, server, log_reader],
+        [*sidecars, server, log_reader],
         {claim: "5Gi" if claim.endswith("-h2") else "1Gi" for claim in CLAIMS[part]},
         init=init,
         volumes=volumes,
@@ -121,7 +121,7 @@ def _make_service(
 
 
 def _make_port_check(chart: Chart, service: str, image: str) -> MutableObject:
-    """An init container that waits for a port without a timeout."""
+    """Build an init container that waits indefinitely for a service's port to open."""
     port = next(iter(PORTS[service].values()))
     script = [f"until nc -w 5 -vz {service}.{chart.namespace} {port} > /dev/null 2>&1", "do echo failed; done"]
     return manifest_builders.container(f"init-check-{service}", image, script=script)
@@ -130,7 +130,7 @@ def _make_port_check(chart: Chart, service: str, image: str) -> MutableObject:
 def _make_login(
     chart: Chart, part: str, folder: str, *, name: str = "init-token", script: Sequence[str] = ("bin/getZoneToken.sh",)
 ) -> MutableObject:
-    """The container that registers a service at the zone."""
+    """Build the container that registers a service with the zone service."""
     path = "image" if part == "networkmap" else f"{part}.image"
     mounts = {
         f"{part}-etc": "/opt/cenm/etc",
@@ -142,8 +142,7 @@ def _make_login(
 
 
 def _render_login(chart: Chart, user: str, command: str) -> str:
-    """The script that logs in at the gateway, with retries and without a timeout, and then registers its service at
-    the zone."""
+    """Return the script that logs in to the CENM gateway, retrying indefinitely, and registers with the zone service."""
     gateway = f"gateway.{chart.namespace}:{PORTS['gateway']['gateway']}"
     return (
         f'echo "Trying to login to {gateway} ..."\n'
@@ -188,7 +187,7 @@ def _make_gateway(chart: Chart) -> Sequence[MutableObject]:
         volumes=[manifest_builders.from_config_map("gateway-conf", f"{fullname}-conf")],
         pull_secret=chart.value("gateway.image.pullSecret"),
     )
-    del setup["spec"]["serviceAccountName"]  # the one pod of the chart without
+    del setup["spec"]["serviceAccountName"]  # the chart's only pod without a ServiceAccount
     labels = _pod_labels(chart, "gateway", fullname)
     config, service, stateful_set = _make_service(
         chart,
@@ -240,7 +239,7 @@ def _make_identity_manager(chart: Chart) -> Sequence[MutableObject]:
 
 
 def network_map(chart: Chart) -> list[MutableObject]:
-    """The network map, which starts from the notaries' registrations."""
+    """Build the objects of the network map, which is initialized from the notaries' registrations."""
     details = {"notary-details": "/opt/cenm/notary-details", "notary-nodeinfo": "/opt/cenm/notary-nodeinfo"}
     script = ["for notary in nodeInfo*; do ls $notary; done", "bin/getZoneToken.sh", "tail -f /dev/null"]
     subzone = _make_login(chart, "networkmap", "bin", name="init-networkmap", script=script)
@@ -255,7 +254,7 @@ def network_map(chart: Chart) -> list[MutableObject]:
             "getZoneToken.sh": _render_login(chart, "network-maintainer", "cenm-tool zone create-subzone"),
             "run.sh": "# runs the service\n",
         },
-        beside=[subzone],
+        sidecars=[subzone],
         volumes=[manifest_builders.from_secret("notary-details", NOTARY_INFO)],
     )
     hostname = f"{chart.text('prefix')}-nms.{chart.suffix}"

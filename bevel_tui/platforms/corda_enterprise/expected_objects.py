@@ -1,4 +1,4 @@
-"""Reduced manifests of Corda Enterprise's charts for first releases and nodes. `expected_cenm_objects` has those of CENM."""
+"""Simplified manifests of Corda Enterprise's init and node charts. See `expected_cenm_objects` for CENM."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bevel_tui.records.steps import ReleaseStep
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The objects of a chart, reduced. Raises KeyError for a chart that Corda Enterprise does not have."""
+    """Return the simplified manifests of a release. Raise KeyError if its chart is not part of Corda Enterprise."""
     if step.chart == P2P_ROUTE:
         return p2p_route_chart.manifests(step)
     renderers = {
@@ -28,13 +28,13 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def node(chart: Chart) -> list[MutableObject]:
-    """A notary or a node."""
+    """Build the objects of a node or notary."""
     release = chart.release
     namespace = chart.namespace
     name = chart_parts.fullname(chart)
     labels = manifest_builders.labels(release, namespace, name="node-statefulset", component="node", part_of=name)
     files = {
-        "node.conf": _node_conf(chart),
+        "node.conf": _make_node_conf(chart),
         "node-initial-registration.sh": "# registers, again and again\n",
         "run.sh": "# runs the node\n",
     }
@@ -55,7 +55,7 @@ def node(chart: Chart) -> list[MutableObject]:
     return [*objects, *chart_parts.tls(chart)]
 
 
-def _node_conf(chart: Chart) -> str:
+def _make_node_conf(chart: Chart) -> str:
     port = chart.value("global.proxy.p2p", 443) if chart_parts.ADVERTISED_PORT in chart.step.patches else 443
     lines = [
         f'myLegalName : "{chart.text("nodeConf.legalName", "O=Node,OU=Node,L=London,C=GB")}"',
@@ -119,7 +119,7 @@ def _make_stateful_set(chart: Chart, name: str) -> MutableObject:
 
 
 def _make_runner(name: str, image: str, script: str, mounts: dict[str, str]) -> MutableObject:
-    """A container that runs a script from the node's ConfigMap, of which it also mounts node.conf."""
+    """Build a container that mounts node.conf and a script from the node's ConfigMap, and runs the script."""
     container = manifest_builders.container(name, image, script=[f"bin/{script}"], mounts=mounts)
     container["volumeMounts"].append({"name": "node-conf", "mountPath": f"/opt/corda/bin/{script}", "subPath": script})
     return container

@@ -1,4 +1,4 @@
-"""The behaviour of the pods in Bevel's Corda Enterprise charts (v1.3.0, chart versions 1.0.0)."""
+"""How the pods of Bevel's Corda Enterprise charts (v1.3.0, chart version 1.0.0) are expected to behave."""
 
 from __future__ import annotations
 

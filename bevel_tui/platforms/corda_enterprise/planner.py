@@ -1,9 +1,9 @@
-"""The steps of a Corda Enterprise network.
+"""Plan the deployment steps of a Corda Enterprise network.
 
-The first organization runs the network manager, CENM. Its notaries register with the identity manager. The network
-map starts from the notaries' data, so it is installed after them. Nodes follow. Every other organization gets the
-network's root certificate, and behind a gateway two more certificates, in Secrets, because its charts cannot read
-them from files.
+The first organization runs the network manager (CENM), and its notaries register with the identity manager. The network
+map is initialized from the notaries' data, so it is installed after them, followed by the nodes. Every other
+organization gets the network's root certificate and, behind a gateway, the certificates of the two services. These are
+handed off as Secrets, because the charts cannot read them from files.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ class _EnterprisePlanner(CordaPlanner):
         return cast("CordaEnterprise", self.network.platform)
 
     def images(self, names: dict[str, str]) -> dict[str, object]:
-        """The `image` tree of a service."""
+        """Return the `image` values of a CENM service."""
         registry = self.settings.images
         tag = self.settings.cenm_version
         return {key: {"repository": f"{registry}/enterprise-{name}", "tag": tag} for key, name in names.items()}
@@ -69,7 +69,7 @@ class _EnterprisePlanner(CordaPlanner):
     # ------------------------------------------------------------ the network's root, and certificates
 
     def handoffs(self, organization: Organization) -> tuple[HandoffStep, ...]:
-        """Copy the public parts of Secrets: the trust store, and certificates without keys."""
+        """Return the handoffs that copy the truststore and the public certificates, without their private keys."""
         if not is_joining(self.network, organization):
             return ()
         keys_by_secret = {CERTS: ROOT_TRUST}
@@ -99,8 +99,8 @@ class _EnterprisePlanner(CordaPlanner):
         tree = self.global_values(organization, self.proxy(organization))
         values: dict[str, object] = {"global": tree, "storage": self.storage_values(organization)}
         if release.role == "network-map":
-            # the certificate's name starts with that of CENM, so the host must start with it, too
-            tree["vault"] = {"type": value(tree, "vault.type")}  # it has no keys of its own
+            # the certificate's name starts with CENM's release name, so the hostname must too
+            tree["vault"] = {"type": value(tree, "vault.type")}  # the network map has no keys of its own
             values |= {
                 "prefix": corda.service_name(network),
                 "image": self.images({"enterpriseCli": "cli", "networkmap": "networkmap"}),
@@ -135,7 +135,10 @@ class _EnterprisePlanner(CordaPlanner):
     # ------------------------------------------------------------ nodes
 
     def node_needs(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        """Notaries register before the network map exists. Nodes register after that."""
+        """Return the IDs of the steps that a node or notary depends on.
+
+        Notaries register before the network map is installed, and nodes after it.
+        """
         role = "network-service" if release.role == "notary" else "network-map"
         return (*self.founders(role), *self.reachable, *(handoff.id for handoff in self.handoffs(organization)))
 
@@ -143,7 +146,7 @@ class _EnterprisePlanner(CordaPlanner):
         return PodNeeds(("init-certs", "store-certs"), tuple(self.make_variables(organization, release).values()))
 
     def make_variables(self, organization: Organization, release: NamedRelease) -> dict[str, PasswordVariable]:
-        """The variables with the passwords of a closed organization's node, by purpose."""
+        """Return the password variables of a node in a closed organization, keyed by purpose."""
         keys = {RPC: RPC, **{purpose: f"{release.name}-{purpose}" for purpose in STORED_SAMPLES[release.chart]}}
         make_variable = self.passwords(organization).make_variable
         return {
@@ -152,7 +155,7 @@ class _EnterprisePlanner(CordaPlanner):
         }
 
     def node_lane(self, organization: Organization, release: NamedRelease) -> str | None:
-        """Notaries add themselves to one Secret without a lock, so only one of them may run at a time."""
+        """Put all notaries in one lane, because they add themselves to the same Secret without locking."""
         if release.role != "notary":
             return None
         return f"{organization.cluster}/{namespace_of(self.network, organization)}/{NOTARY_INFO}"
@@ -200,7 +203,7 @@ class _EnterprisePlanner(CordaPlanner):
         certs = self.locate(organization, "Secret", f"{release.name}-certs")
         products = [Produced(certs, NODE_KEYS, NODE_KEYS[:2], keep=True)]
         if release.role == "notary":
-            # its keys are named after their content
+            # the Secret's data keys are named after their content, so they are not known in advance
             products.append(Produced(self.locate(organization, "Secret", NOTARY_INFO), keep=True))
         return tuple(products)
 

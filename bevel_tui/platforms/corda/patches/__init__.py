@@ -1,1 +1,1 @@
-"""The patches of Bevel's charts for Corda, by chart. `platforms.patch_catalogue` finds them."""
+"""Patches for Bevel's Corda charts, grouped by chart and discovered by `platforms.patch_catalogue`."""

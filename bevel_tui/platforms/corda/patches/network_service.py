@@ -1,4 +1,4 @@
-"""Patches of corda-network-service. Two also fit the charts of nodes and of Corda Enterprise."""
+"""Patches for the corda-network-service chart. Two of them also apply to the node and Enterprise charts."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from bevel_tui.records.chart_files import (
 )
 from bevel_tui.records.patches import define_patch
 
-#: the lifetime that Corda Enterprise's PKI tool gives to its CAs [cenm/templates/hooks-pre-install.yaml]
+#: the CA lifetime in days that Corda Enterprise's PKI tool uses [cenm/templates/hooks-pre-install.yaml]
 AUTHORITY = 7300
-#: the lifetime that Bevel's other charts give to certificates of gateways
+#: the lifetime in days that Bevel's other charts use for gateway certificates
 DAYS = 1024
-_PULLS = re.compile(r"^\s*imagePullSecrets:", re.MULTILINE)
+_PULL_SECRETS_LINE = re.compile(r"^\s*imagePullSecrets:", re.MULTILINE)
 _ACCOUNT = re.compile(r"^( +)serviceAccountName:.*\n", re.MULTILINE)
 
 
@@ -41,9 +41,9 @@ def _add_pull_secret(match: re.Match[str]) -> str:
 
 @define_patch(AUTHORITY_DAYS, "corda-network-service")
 def authority_days(tree: Tree) -> Tree:
-    """Extend the certificates of the network's root, doorman and network map, which would end after 1000 days.
+    """Extend the lifetime of the root, doorman and network map certificates, which would expire after 1000 days.
 
-    No certificate of a node outlives them, and a node does not start with an expired one (corda/corda:
+    Node certificates cannot outlive them, and a node does not start with an expired certificate (corda/corda:
     KeyStoreHandler.kt). [corda-network-service/templates/hooks-pre-install.yaml]
     """
     return replace_in_templates(
@@ -57,9 +57,10 @@ def authority_days(tree: Tree) -> Tree:
 
 @define_patch(NO_ADMIN_ROUTES, "corda-network-service")
 def narrow_routes(tree: Tree) -> Tree:
-    """Publish only Corda's protocol of doorman and network map, without their administration.
+    """Expose only the Corda protocol paths of the doorman and network map, not their admin APIs.
 
-    Emissary replaces a Mapping's prefix with ``/`` unless it has a rewrite. [corda-network-service/templates/service.yaml]
+    The Mappings need a rewrite, because Emissary would otherwise replace the prefix with ``/``.
+    [corda-network-service/templates/service.yaml]
     """
     for service, path in PUBLIC_PATHS.items():
         tree = replace_in_templates(
@@ -73,10 +74,10 @@ def narrow_routes(tree: Tree) -> Tree:
 
 @define_patch(CERTIFICATE_DAYS, "corda-network-service", "corda-node", "cenm", "enterprise-node")
 def certificate_days(tree: Tree) -> Tree:
-    """Extend the certificates of doorman, network map and nodes, which would end after a month.
+    """Extend the lifetime of the doorman, network map and node certificates, which would expire after a month.
 
-    ``openssl req -x509`` without ``-days`` uses 30 days. Nothing renews these certificates, and every node of every
-    organization trusts them. [corda-certs-gen/templates/job.yaml]
+    ``openssl req -x509`` defaults to 30 days. Nothing renews these certificates, and the nodes of every organization
+    depend on them. [corda-certs-gen/templates/job.yaml]
     """
     return replace_in(
         tree,
@@ -90,14 +91,14 @@ def certificate_days(tree: Tree) -> Tree:
 
 @define_patch(HOOK_PULL_SECRET, "corda-network-service", "corda-node", "cenm")
 def hook_pull_secret(tree: Tree) -> Tree:
-    """Add the pull secret to the pods of hooks, the only pods without one.
+    """Add the pull secret to the hook pods, which are the only pods that do not have it.
 
     [cenm, corda-network-service, corda-node: templates/hooks-pre-install.yaml, hooks-pre-delete.yaml]
     """
     patched = dict(tree)
     for path, text in templates(tree).items():
-        if path.startswith("templates/hooks-") and not _PULLS.search(text):
+        if path.startswith("templates/hooks-") and not _PULL_SECRETS_LINE.search(text):
             patched[path] = _ACCOUNT.sub(_add_pull_secret, text).encode()
     if patched == tree:
-        raise UnexpectedError("no hook without a pull secret")
+        raise UnexpectedError("found no hook that is missing a pull secret")
     return patched

@@ -1,4 +1,4 @@
-"""Patches of corda-node, and of Corda Enterprise's enterprise-node."""
+"""Patches for the corda-node chart and Corda Enterprise's enterprise-node chart."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_temp
 from bevel_tui.records.patches import define_patch
 from bevel_tui.records.text.shell import read_script
 
-#: Inserted before the hook's first request: a Secret that an earlier run created without the network map is useless.
-_MADE_WITHOUT_MAP = r"""
+#: Inserted before the hook's first request, to discard a Secret that an earlier run created without the network map.
+_DISCARD_INCOMPLETE_CERTS = r"""
 if [ -n "$VAULT_SECRET" ] && [ -z "$(echo "$VAULT_SECRET" | jq -r '.nmstruststore_base64')" ]; then
   SECRETS_AVAILABLE="no"
 fi
@@ -32,7 +32,7 @@ if truststore=$(kubectl get secret {{ .Release.Name }}-certs --namespace {{ .Rel
   kubectl delete secret {{ .Release.Name }}-certs --namespace {{ .Release.Namespace }}
 fi
 """
-#: Replaces a single request to the network map, which answers some seconds after its pod is ready.
+#: Retries the chart's single request, because the network map only responds a few seconds after its pod is ready.
 _TRUSTSTORE = r"""
 tries=0
 until DOWNLOAD && [ -s network-map-truststore.jks ]; do
@@ -52,7 +52,7 @@ if [ ! -s ${BASE_DIR}/certificates/sslkeystore.jks ]; then
 fi
 """
 _NODE = "templates/statefulset-node.yaml"
-#: the parts of the container corda-logs
+#: splits the corda-logs container into its parts
 _LOGS = re.compile(
     r"^(?P<head> {6}- name: corda-logs\n.*?#!/usr/bin/env sh\n)"
     r"(?P<functions>.*?)"
@@ -62,7 +62,7 @@ _LOGS = re.compile(
     r"(?P<mounts> {8}volumeMounts:\n.*?)(?= {6}volumes:\n)",
     re.MULTILINE | re.DOTALL,
 )
-#: Nodes are installed when the notary is ready, and they stop if a notary is registered after their start.
+#: Nodes are installed once the notary is ready, and they exit if a notary registers after they have started.
 _READY_WHEN_DONE = """\
         readinessProbe:
           exec:
@@ -88,22 +88,23 @@ _ADVERTISED = re.compile(r'^(additionalP2PAddresses: .*:)443("\])$', re.MULTILIN
 
 @define_patch(REGISTRATION_CHECKED, "corda-node")
 def registration_checked(tree: Tree) -> Tree:
-    """Let a node wait for the network map's truststore, and let a failed registration fail its container.
+    """Make a node wait for the network map's truststore, and make its container fail if registration fails.
 
-    The original hook asks once. Without an answer it writes an empty truststore, the registration ends with success,
-    and later runs keep its empty key stores. [corda-node/templates/hooks-pre-install.yaml, statefulset-node.yaml]
+    The upstream hook sends a single request and writes an empty truststore if there is no response. Registration then
+    appears to succeed, and later runs reuse the empty keystores. [corda-node/templates/hooks-pre-install.yaml,
+    statefulset-node.yaml]
     """
     tree = replace_in_templates(
         tree,
         r'^( +)(if \[ "\$SECRETS_AVAILABLE" == "yes" \]\n +then\n +echo "Certificates found for)',
-        rf"{indent_lines(_MADE_WITHOUT_MAP)}\n\1\2",
+        rf"{indent_lines(_DISCARD_INCOMPLETE_CERTS)}\n\1\2",
         what="checks for existing certificates",
     )
     tree = replace_in_templates(
         tree,
         r"^( +)wget --no-check-certificate (\S*\{\{.*\}\}/network-map/truststore -O network-map-truststore\.jks)$",
         indent_lines(_TRUSTSTORE).replace("DOWNLOAD", r"wget --tries=1 --timeout=20 --no-check-certificate \2"),
-        what="downloads of the truststore",
+        what="truststore downloads",
     )
     tree = replace_in_templates(
         tree,
@@ -121,23 +122,23 @@ def registration_checked(tree: Tree) -> Tree:
 
 @define_patch(TOKENLESS_LOGS, "corda-node")
 def split_logs_container(tree: Tree) -> Tree:
-    """Store a node's keys in an init container, so that no container that keeps running needs a token.
+    """Store a node's keys from an init container, so that no long-running container needs an API token.
 
-    A notary with ``nodeConf.notary.adminURL`` logs in there with the variable NMS_PASSWORD. The original uses the public
-    address and its database's password. A notary without that value prints its description, see `notary_registration`.
+    If ``nodeConf.notary.adminURL`` is set, a notary logs in there with NMS_PASSWORD, whereas the upstream chart uses
+    the public address and the database password. Otherwise the notary prints its node info (see `notary_registration`).
     [corda-node/templates/statefulset-node.yaml]
     """
     text = tree.get(_NODE, b"").decode()
     logs = _LOGS.search(text)
     if logs is None:
-        raise UnexpectedError(f"{_NODE} has no container corda-logs that stores the keys")
+        raise UnexpectedError(f"{_NODE} has no corda-logs container that stores the keys")
     register = logs["register"]
     for old, new in (
         ("={{ .Values.nodeConf.dataSourcePassword }}", "=${NMS_PASSWORD}"),
         ("={{ .Values.nodeConf.networkMapURL }}", "={{ .Values.nodeConf.notary.adminURL }}"),
     ):
         if old not in register:
-            raise UnexpectedError(f"the registration of a notary does not contain {old}")
+            raise UnexpectedError(f"the notary registration script does not contain {old}")
         register = register.replace(old, new)
     if_registers = "        {{- if .Values.nodeConf.notary.adminURL }}\n"
     end = "        {{- end }}\n"
@@ -152,46 +153,46 @@ def split_logs_container(tree: Tree) -> Tree:
     )
     before, anchor, after = text[: logs.start()].partition("      - name: init-cordapps\n")
     if not anchor:
-        raise UnexpectedError(f"{_NODE} has no container init-cordapps")
+        raise UnexpectedError(f"{_NODE} has no init-cordapps container")
     return {**tree, _NODE: f"{before}{store_keys}{anchor}{after}{containers}{text[logs.end() :]}".encode()}
 
 
 @define_patch(NOTARY_RETRY, "corda-node")
 def repeat_notary_registration(tree: Tree) -> Tree:
-    """Let a notary repeat its registration until the network map accepts it.
+    """Make a notary retry its registration until the network map accepts it.
 
-    The original tries once, and continues after an error. The network map adds a notary only once, even if it gets
-    several requests. [corda-node/templates/statefulset-node.yaml]
+    The upstream script tries once and ignores errors. Retrying is safe, because the network map ignores duplicate
+    requests for a notary. [corda-node/templates/statefulset-node.yaml]
     """
     return replace_in_templates(
         tree,
         r"^( +)STATUS=1\n(?= +break$)",
         r"\1[ -e ${BASE_DIR}/notaryregistered ] || { sleep 10; continue; }\n\g<0>",
-        what="registrations of a notary",
+        what="notary registrations",
     )
 
 
 @define_patch(ADVERTISED_PORT, "enterprise-node")
 def advertised_port(tree: Tree) -> Tree:
-    """Let an Enterprise node publish its own p2p port instead of 443.
+    """Make an Enterprise node advertise its own p2p port instead of 443.
 
-    At port 443, the gateway terminates TLS with its own certificate, but peers require the node's certificate.
+    On port 443, the gateway terminates TLS with its own certificate, but peers expect the node's certificate.
     [enterprise-node/files/node.conf, additionalP2PAddresses]
     """
     text = tree.get("files/node.conf", b"").decode()
     changed_text, count = _ADVERTISED.subn(r"\1{{ .Values.global.proxy.p2p }}\2", text)
     if count != 1:
-        raise UnexpectedError(f"{count} advertised addresses in files/node.conf (expected one)")
+        raise UnexpectedError(f"expected one advertised address in files/node.conf, found {count}")
     return {**tree, "files/node.conf": changed_text.encode()}
 
 
 @define_patch(PASSWORD_VARIABLES, "enterprise-node")
 def unquote_passwords(tree: Tree) -> Tree:
-    """Let an Enterprise node read passwords from variables, which its configuration replaces only outside quotes.
+    """Unquote the passwords in an Enterprise node's configuration, so that they can come from variables.
 
-    [enterprise-node/files/node.conf]
+    Corda does not substitute variables inside quotes. [enterprise-node/files/node.conf]
     """
     text, count = re.subn(rb'(password: )"(\{\{ \S+\.password \}\})"', rb"\1\2", tree.get("files/node.conf", b""))
     if count != 2:
-        raise UnexpectedError(f"{count} quoted passwords in files/node.conf (expected two)")
+        raise UnexpectedError(f"expected two quoted passwords in files/node.conf, found {count}")
     return {**tree, "files/node.conf": text}

@@ -1,6 +1,6 @@
-"""Which release of Corda and Corda Enterprise gets which patch, before those of `release_steps.common_patches`.
+"""The patches that each Corda and Corda Enterprise chart gets, ahead of `release_steps.common_patches`.
 
-The order of the rows is part of a release's digest, so the table does not change. Later patches are corrections.
+Do not change this table, because the row order is part of a release's digest. Add new patches as corrections.
 """
 
 from __future__ import annotations
