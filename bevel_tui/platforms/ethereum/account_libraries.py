@@ -1,10 +1,11 @@
-"""eth-account and eth-keyfile, which load slowly: import this module only where it is needed.
+"""Re-export eth-account, eth-keyfile and eth-keys. They are slow to load, so import this module lazily.
 
-Both import py_ecc, which raises the recursion limit of the whole process to 100,000. Deeply nested input would then
-overflow the C stack and end the program, where it should raise RecursionError.
+eth-account and eth-keyfile import py_ecc, which raises the process's recursion limit to 100,000. This module restores
+the limit, because deeply nested input would otherwise overflow the C stack and crash the process instead of raising
+RecursionError.
 
-Code that runs in a thread takes them from here, and eth-keys too. Python locks this module while it loads, so a second
-thread waits until the packages are whole.
+Code that runs in a thread must import all three packages from here. Python holds this module's import lock while it
+loads, so a second thread waits until the packages are fully initialized.
 """
 
 import sys

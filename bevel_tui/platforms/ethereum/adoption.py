@@ -1,4 +1,4 @@
-"""Describe a running Besu or GoQuorum network from its releases. Pure."""
+"""Derive a preset from the releases of a running Besu or GoQuorum network (no I/O)."""
 
 from __future__ import annotations
 
@@ -25,25 +25,28 @@ from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.signing import decode_validators
 from bevel_tui.records.objects import JsonView
 
-#: keys in a genesis' `config` -> the consensus in a preset
+#: maps keys in the `config` section of a genesis to the preset's name for the consensus protocol
 _CONSENSUS = {"qbft": "qbft", "ibft2": "ibft2", "istanbul": "ibft", "ibft": "ibft", "clique": "clique"}
 
 
 @dataclass(frozen=True, slots=True)
 class EthereumPlatform:
-    """One of the two platforms. `name` is the prefix of its charts and the platform's type in a preset; `first` is
-    the number of its first node."""
+    """Adoption logic for either Besu or GoQuorum.
+
+    `name` is both the prefix of the platform's charts and its type in a preset. `first` is the number at which its node
+    names start.
+    """
 
     name: str
     first: int
 
     @property
     def genesis_map(self) -> str:
-        """The ConfigMap with the genesis, which the namespace of every organization contains."""
+        """The name of the genesis ConfigMap, which exists in every organization's namespace."""
         return f"{self.name}-genesis"
 
     def read_genesis(self, place: AdoptedNamespace) -> JsonView:
-        """The genesis in a namespace. Empty if it is missing or no JSON object."""
+        """Return the genesis in a namespace, or an empty view if it is missing or not a JSON object."""
         try:
             document = json.loads(place.data(self.genesis_map, "genesis.json"))
         except ValueError:
@@ -51,14 +54,14 @@ class EthereumPlatform:
         return JsonView(document if isinstance(document, dict) else None)
 
     def shared(self, place: AdoptedNamespace) -> frozenset[str]:
-        """The digest of the genesis, independent of white space."""
+        """Return the digest of the genesis, ignoring whitespace, which identifies the network."""
         genesis = self.read_genesis(place)
         if not genesis:
             return frozenset()
         return frozenset({hashlib.sha256(json.dumps(genesis.json, sort_keys=True).encode()).hexdigest()})
 
     def describe(self, places: Sequence[AdoptedNamespace]) -> Description:
-        """See `Adoption.describe`."""
+        """Derive the preset's settings and organizations from the installed releases. See `Adoption.describe`."""
         founder = find_founder(places, f"{self.name}-genesis")
         if founder is None:
             place_names = ", ".join(map(str, places))
@@ -70,7 +73,7 @@ class EthereumPlatform:
         name = next((key for key in _CONSENSUS if isinstance(config.get(key), Mapping)), None)
         if name is None:
             raise ValueError(
-                f"ConfigMap {self.genesis_map} in {founder} contains no genesis with a consensus protocol that the charts support"
+                f"ConfigMap {self.genesis_map} in {founder} does not contain a genesis with a supported consensus protocol"
             )
         members = tuple(self.member(place, founder, genesis) for place in put_first(founder, places))
         nodes = list_installed(places, f"{self.name}-node")
@@ -79,11 +82,15 @@ class EthereumPlatform:
         period = config[name].get("blockperiodseconds", config[name].get("period"))
         if period:
             settings["block_period"] = period
-        unknown = [*self.mixed(nodes), *self.missing_validators(genesis, _CONSENSUS[name], members[0]), *other_versions]
+        unknown = [
+            *self.list_mixed_settings(nodes),
+            *self.find_missing_validators(genesis, _CONSENSUS[name], members[0]),
+            *other_versions,
+        ]
         return Description(platform=settings | self.read_switches(nodes), members=members, unknown=unknown)
 
     def read_switches(self, nodes: Sequence[InstalledRelease]) -> dict[str, object]:
-        """The settings that a network has if one of its nodes has them."""
+        """Return the network-wide settings that are enabled if any node has them: Tessera and bootnodes."""
         settings: dict[str, object] = {}
         if any(node.on("tessera.enabled") for node in nodes):
             settings["transaction_manager"] = "tessera"
@@ -92,11 +99,11 @@ class EthereumPlatform:
         return settings
 
     def member(self, place: AdoptedNamespace, founder: AdoptedNamespace, genesis: JsonView) -> AdoptedMember:
-        """Describe an organization. The genesis determines its validators, and all other nodes are members."""
+        """Describe an organization. Nodes listed in the genesis are validators, and all others are members."""
         validators: list[InstalledRelease] = []
         members: list[InstalledRelease] = []
         for node in place.of(f"{self.name}-node"):
-            (validators if place is founder and self.validates(place, node, genesis) else members).append(node)
+            (validators if place is founder and self.is_validator(place, node, genesis) else members).append(node)
         name = place.organization
         return AdoptedMember(
             place=place,
@@ -114,12 +121,12 @@ class EthereumPlatform:
             },
         )
 
-    def validates(self, place: AdoptedNamespace, node: InstalledRelease, genesis: JsonView) -> bool:
-        """Whether a node is a validator in the genesis.
+    def is_validator(self, place: AdoptedNamespace, node: InstalledRelease, genesis: JsonView) -> bool:
+        """Return whether a node is a validator in the genesis.
 
-        Besu's hook writes the node's address into a ConfigMap, and the genesis lists the validators' addresses in
-        `extraData`. For GoQuorum, the node's name is sufficient, because only ``validator-<i>`` finds a key of the
-        genesis. [besu-node, quorum-node: templates/node-hooks-pre-install.yaml]
+        Besu's hook writes the node's address to a ConfigMap, and the genesis lists the validators' addresses in
+        `extraData`. For GoQuorum, the node's name is enough, because only nodes named ``validator-<i>`` pick up a
+        genesis key. [besu-node, quorum-node: templates/node-hooks-pre-install.yaml]
         """
         full = full_name(f"{self.name}-node", node.name)
         address = place.data(f"{full}-address", "address").removeprefix("0x").lower()
@@ -127,18 +134,18 @@ class EthereumPlatform:
             return address in genesis.text("extraData").lower()
         return re.fullmatch(r"validator-\d+", node.name) is not None
 
-    def mixed(self, nodes: Sequence[InstalledRelease]) -> list[tuple[str, str]]:
-        """Settings that differ between these nodes, although a preset has one value for all nodes."""
+    def list_mixed_settings(self, nodes: Sequence[InstalledRelease]) -> list[tuple[str, str]]:
+        """Return (field, explanation) for settings that differ between nodes, which a preset cannot express."""
         without = [n.name for n in nodes if not n.on("tessera.enabled") and not n.name.startswith("validator")]
         if without and any(node.on("tessera.enabled") for node in nodes):
             sentence = f"some members have a Tessera node, but others do not ({', '.join(without)}); in the preset, every member has one"
             return [("platform.transaction_manager", sentence)]
         return []
 
-    def missing_validators(
+    def find_missing_validators(
         self, genesis: JsonView, consensus: str, founder: AdoptedMember
     ) -> Iterator[tuple[str, str]]:
-        """Report that fewer validators are installed than the genesis names, as after an interrupted deployment."""
+        """Yield a note if some of the genesis validators are not installed, such as after an interrupted deployment."""
         first = validators_in(genesis)
         installed = int(founder.nodes["validators"])
         if installed < first:
@@ -149,9 +156,9 @@ class EthereumPlatform:
 
 
 def validators_in(genesis: Mapping[str, object]) -> int:
-    """The number of validators in the `extraData` of a genesis; 0 if it names none.
+    """Return the number of validators in the `extraData` of a genesis, or 0 if it lists none.
 
-    Clique has their addresses between 32 bytes and a seal of 65.
+    Clique stores their addresses between a 32-byte prefix and a 65-byte seal.
     """
     config = JsonView(genesis).part("config")
     try:

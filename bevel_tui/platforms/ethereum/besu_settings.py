@@ -1,4 +1,4 @@
-"""The preset's settings for a Besu network and its organizations."""
+"""Preset settings for a Besu network and its organizations."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from bevel_tui.records.fields import Model, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
 
 EvmVersion = Literal["london", "shanghai", "cancun", "prague", "osaka"]
-#: the oldest first
+#: oldest first
 FORKS: tuple[str, ...] = get_args(EvmVersion)
-#: the gas limit of a genesis whose preset states none [besu-genesis/values.yaml]
+#: the genesis gas limit if the preset does not set one [besu-genesis/values.yaml]
 HIGHEST_GAS_LIMIT = 0x1FFFFFFFFFFFFF
 
 
 class FundedAccount(Model):
-    """An account that has ether from the genesis."""
+    """An account that is prefunded with ether in the genesis."""
 
     address: Annotated[str, Field(pattern=r"^0x[0-9a-fA-F]{40}$")] = Field(
         description="The account's address, in quotes.", examples=["0x00000000000000000000000000000000000000a1"]
@@ -33,8 +33,8 @@ class Besu(PlatformSettings):
     type: Literal["besu"]
     version: ImageTag = Field(
         "23.10.2",
-        description="Image tag for hyperledger/besu, from 23.10.0. If omitted, a running network keeps its version, and a new one gets the "
-        "newest that has its consensus and transaction manager.",
+        description="Image tag for hyperledger/besu, 23.10.0 or later. If omitted, a running network keeps its version, and a new one gets the "
+        "latest version that supports its consensus and transaction manager.",
     )
     consensus: Literal["qbft", "ibft2", "clique"] = Field(
         "qbft", description="Consensus protocol that the validators use."
@@ -47,20 +47,21 @@ class Besu(PlatformSettings):
     )
     empty_block_period: Annotated[int, Field(ge=1, le=3600)] | None = Field(
         None,
-        description="Time between blocks without transactions, in seconds. Only QBFT from Besu 26.5.0 waits for it. "
+        description="Time between empty blocks, in seconds. Requires QBFT and Besu 26.5.0 or later. "
         "Default: `block_period`. If omitted, a running network keeps its value.",
     )
     evm_version: EvmVersion = Field(
         "london",
-        description="The newest fork of the chain; compile contracts for it or for an earlier one. If omitted, a running network "
-        "keeps its fork, and a new one gets the newest that its version has.",
+        description="The latest fork enabled on the chain; compile contracts for this fork or an earlier one. If omitted, a running network "
+        "keeps its fork, and a new one gets the latest fork that its version supports.",
     )
     gas_limit: Annotated[int, Field(ge=1_000_000, le=HIGHEST_GAS_LIMIT)] | None = Field(
         None,
-        description="The most gas in one block. Default: practically no limit. If omitted, a running network keeps its value.",
+        description="Maximum gas per block. Default: effectively unlimited. If omitted, a running network keeps its value.",
     )
     accounts: Annotated[tuple[FundedAccount, ...], Field(max_length=500)] = Field(
-        (), description="Accounts that the genesis funds. Gas is free, so only accounts that transfer ether need it."
+        (),
+        description="Accounts to prefund in the genesis. Gas is free, so only accounts that transfer ether need funds.",
     )
     transaction_manager: Literal["none", "tessera"] = Field(
         "none",
@@ -70,7 +71,7 @@ class Besu(PlatformSettings):
         False, description="Whether to run bootnodes, which members and validators use to discover each other."
     )
     node_allowlist: bool = Field(
-        False, description="Whether nodes refuse p2p connections of nodes that are not in this preset."
+        False, description="Whether nodes reject p2p connections from nodes that are not in this preset."
     )
     account_password: SecretRef | None = Field(
         None, description="Password for the nodes' accounts and for Tessera's keys. Default: random passwords."
@@ -78,7 +79,7 @@ class Besu(PlatformSettings):
     service_names: ServiceNames = "full"
 
     def choose_probe_image(self, network: Network) -> str | None:
-        """The image of the Jobs. It lacks openssl, which only the checks of Tessera's certificates need."""
+        """Return the Jobs' image if probes can use it. It does not include openssl, which the Tessera checks need."""
         from bevel_tui.platforms.common.container_changes import TOOLS_IMAGE
 
         return TOOLS_IMAGE if network.has_current_defaults and self.transaction_manager == "none" else None
@@ -89,7 +90,8 @@ class BesuRoles(Model):
 
     validators: Annotated[int, Field(ge=0, le=100)] = Field(
         0,
-        description="Number of nodes that create blocks (at most 9). The first organization needs one. Of 4 validators in a network, one may fail.",
+        description="Number of nodes that create blocks (at most 9). The first organization needs at least one. "
+        "A network with 4 validators tolerates one failure.",
     )
     members: Annotated[int, Field(ge=0, le=100)] = Field(
         1, description="Number of nodes that serve applications (at most 9). These nodes do not create blocks."

@@ -1,4 +1,7 @@
-"""Besu and GoQuorum in network.yaml: network.config, and services.validators and services.peers of organizations."""
+"""Import and export the Besu and GoQuorum parts of Bevel's network.yaml.
+
+These are network.config, and each organization's services.validators and services.peers.
+"""
 
 from __future__ import annotations
 
@@ -26,9 +29,9 @@ from bevel_tui.records.text import spelling_suggestions
 
 #: network.config.consensus -> platform.consensus
 CONSENSUS = {"besu": {"ibft": "ibft2", "qbft": "qbft", "clique": "clique"}, "quorum": {"ibft": "ibft", "qbft": "qbft"}}
-#: the default of Bevel's playbooks if the file has no chain id
+#: the chain ID that Bevel's playbooks use if the file has none
 CHAIN_ID = 2018
-#: the number of validators if the file has none: the least with which one can fail
+#: the number of validators if the file has none: the minimum that tolerates one failure
 VALIDATORS = 4
 
 
@@ -43,39 +46,42 @@ def read(reading: YamlReading) -> ImportedPlatform:
     if manager not in ("none", "tessera"):
         config.get("transaction_manager").note(
             "refused",
-            f"{printable(manager)} is not a transaction manager that Bevel v1.3.0 supports; use tessera or none",
+            f"{printable(manager)} is not supported as a transaction manager in Bevel v1.3.0; use tessera or none",
         )
     elif manager != "none":
         part.platform["transaction_manager"] = manager
         part.origins["platform", "transaction_manager"] = config.get("transaction_manager")
     _read_version(reading, part)
-    part.platform["chain_id"] = _chain_id(config.get("chain_id"))
+    part.platform["chain_id"] = _read_chain_id(config.get("chain_id"))
     part.origins["platform", "chain_id"] = config.get("chain_id")
     if config.get("accounts").data:
         config.get("accounts").whole()
-        config.get("accounts").note("changed", "the genesis has no balances for your own accounts")
+        config.get("accounts").note("changed", "these accounts are not prefunded in the genesis")
     if reading.network.get("permissioning").on("enabled"):
         reading.network.get("permissioning").note("refused", "on-chain permissioning is not supported")
     for running_nodes in (config.get("bootnode"), config.get("besu_nodes")):
         if running_nodes:
             running_nodes.whole()
-            running_nodes.note("refused", _JOINS)
+            running_nodes.note("refused", _JOIN_NOT_SUPPORTED)
     for organization in reading.organizations:
         _read_organization(reading, part, organization)
     if raft:
-        _without_raft(reading, part, config)
+        _add_validators_for_raft(reading, part, config)
     return part
 
 
-_JOINS = (
-    "this file joins a running network, but a preset describes a whole network: import the file for the whole "
+_JOIN_NOT_SUPPORTED = (
+    "this file joins a running network, but a preset describes a whole network; import the file for the whole "
     "network, then add the organization to the preset (docs/day-two.md)"
 )
 
 
 def _read_version(reading: YamlReading, part: ImportedPlatform) -> None:
-    """Read the version. Bevel's schema knows old versions only, with which the present charts start no node; the preset
-    then has the version for which they are made."""
+    """Read the platform version.
+
+    Bevel's schema only allows old versions, which the current charts cannot start. In that case, the preset gets the
+    version that the charts were written for.
+    """
     platform = part.platform
     version = reading.network.text("version")
     node = reading.network.get("version")
@@ -94,9 +100,11 @@ def _read_version(reading: YamlReading, part: ImportedPlatform) -> None:
         node.note("refused", f"nodes do not start with {version}: {obstacle}")
 
 
-def _chain_id(node: YamlValue) -> int:
-    """The chain id, as Bevel's playbooks read it: ``chain_id | default(2018) | int``. [create/job_component,
-    primary_genesis.tpl]"""
+def _read_chain_id(node: YamlValue) -> int:
+    """Read the chain ID the way Bevel's playbooks do: ``chain_id | default(2018) | int``.
+
+    [create/job_component, primary_genesis.tpl]
+    """
     if not node or node.data == "":
         return CHAIN_ID
     chain_id = node.whole_number
@@ -116,7 +124,7 @@ def _read_consensus(part: ImportedPlatform, kind: str, config: YamlValue) -> boo
         node.note(
             "changed",
             "Bevel's chart starts GoQuorum without --raft and lists peers without a raft port, so a raft network "
-            "would never create a block: the preset uses qbft",
+            "would never create a block; the preset uses qbft instead",
         )
         return True
     node.note("refused", f"Bevel's charts only support {', '.join(CONSENSUS[kind])}")
@@ -145,9 +153,11 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
             peer.get("subject").note("changed", "nodes use the subject of the organization's first peer")
 
 
-def _without_raft(reading: YamlReading, part: ImportedPlatform, config: YamlValue) -> None:
-    """Add validators to the first organization if a raft network is imported, because raft has none and every other
-    consensus needs them."""
+def _add_validators_for_raft(reading: YamlReading, part: ImportedPlatform, config: YamlValue) -> None:
+    """Add validators to the first organization of an imported raft network.
+
+    Raft has no validators, but every other consensus protocol needs them.
+    """
     if any(roles["validators"] for roles in part.roles.values()) or not reading.organizations:
         return
     first = reading.organizations[0]
@@ -155,7 +165,7 @@ def _without_raft(reading: YamlReading, part: ImportedPlatform, config: YamlValu
     part.roles[name]["validators"] = VALIDATORS
     config.get("consensus").note(
         "changed",
-        f"raft has no validators, but qbft needs them: the first organization, {name}, gets {VALIDATORS} in addition to its members",
+        f"raft has no validators, but qbft needs them, so the first organization ({name}) gets {VALIDATORS} in addition to its members",
     )
 
 
@@ -175,15 +185,15 @@ def _write_config(platform: Besu | Quorum) -> dict[str, object]:
     return {**config, "tm_tls": "strict", **paths}
 
 
-#: the versions in Bevel's schema
+#: the versions that Bevel's schema allows
 VERSIONS = {"besu": ("21.1.0", "21.1.1", "21.10.6", "22.10.2"), "quorum": ("21.4.2", "23.4.0", "24.4.1")}
 
 
-#: the settings for which a network.yaml has no field, with the reasons
+#: the settings that network.yaml has no field for, each with the reason
 _UNWRITTEN = {
     "network_id": "Bevel's playbooks use the chart default",
     "bootnodes": "Bevel's playbooks do not use bootnodes",
-    "node_allowlist": "Bevel's playbooks admit every node",
+    "node_allowlist": "Bevel's playbooks allow any node to connect",
     **dict.fromkeys(
         ("empty_block_period", "evm_version", "gas_limit", "accounts"), "Bevel's playbooks use the chart's genesis"
     ),
@@ -192,7 +202,7 @@ _UNWRITTEN = {
 
 
 def write_network(writing: YamlWriting) -> dict[str, object]:
-    """Write `version` and `config`."""
+    """Return the `version` and `config` fields of network.yaml."""
     network = writing.network
     platform = read_settings(writing.network)
     version = _write_version(writing)
@@ -237,16 +247,16 @@ def _list_lost_settings(platform: Besu | Quorum) -> Iterator[tuple[str, str]]:
 
 
 def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
-    """Write an organization's `type` and `services`."""
+    """Return an organization's `type` and `services` fields in network.yaml."""
     network = writing.network
     organization = network.organizations[index]
     kind = network.platform.type
     members = writing.named(organization, "member")
     validators = writing.named(organization, "validator")
     if organization.subject and not members:
-        writing.lose(("organizations", index, "subject"), "requires a member node, but the network has none")
+        writing.lose(("organizations", index, "subject"), "requires a member node, but this organization has none")
     if validators and index:
-        writing.lose(("organizations", index, kind, "validators"), "Bevel's playbooks do not vote for these validators")
+        writing.lose(("organizations", index, kind, "validators"), "Bevel's playbooks do not vote these validators in")
     services = {}
     if validators:
         services["validators"] = [
@@ -299,7 +309,7 @@ BEVEL_YAML = BevelYaml(
         ): "Bevel's playbooks mark bootnodes but do not use them; nodes find each other through static lists",
         ("tm_version",): "the chart sets the transaction manager version",
         ("tm_tls",): "depends on the gateway: TLS behind a gateway, none within a cluster",
-        ("tm_trust",): "the charts' own choice",
+        ("tm_trust",): "the charts set the trust mode",
         ("tm_nodes",): DERIVED,
         ("besu_nodes",): DERIVED,
         ("staticnodes",): HANDED_OVER,

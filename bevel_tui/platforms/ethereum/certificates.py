@@ -1,4 +1,4 @@
-"""Renewal of the certificates of gateways and Tessera, and instructions for it."""
+"""Which gateway and Tessera certificates can be renewed, and the renewal instructions for users."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from bevel_tui.records.network import Network, Organization
 
 UNUSED = ()
 NOT_RENEWED: Mapping[str, str] = {}
-#: Tessera remembers the certificates of other organizations by their common names, and refuses another one with the
-#: same name (Consensys/tessera: TrustOnFirstUseManager)
+#: Tessera pins other organizations' certificates by common name, and rejects a different certificate with the same name
+#: (Consensys/tessera: TrustOnFirstUseManager)
 _TLS = SelfSignedSecret(vault="tlscerts", vault_readers="tessera-statefulset", remembered=True, has_chart_ca=True)
 _GATEWAY = RenewalAdvice(
     "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. No nodes are restarted."
@@ -31,10 +31,11 @@ _TESSERA = RenewalAdvice(
 
 
 def self_signed(network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
-    """See `platforms.common.module_protocols.Certificates`.
+    """Describe how to renew the self-signed certificate in a Secret, or return None if it has none.
 
-    All transaction managers of an organization have the same certificate. Bevel's charts write the name of at most one of
-    them into it, and the managers of other organizations refuse the others. [(besu|quorum)-tlscert-gen/templates/job.yaml]
+    All transaction managers of an organization share one certificate. Bevel's charts put at most one of their hostnames
+    in it, so other organizations reject the remaining managers. The renewed certificate lists them all.
+    [(besu|quorum)-tlscert-gen/templates/job.yaml]
     """
     if secret != "tls-tls-certs":  # noqa: S105 - a Secret's name
         return None
@@ -46,7 +47,7 @@ def self_signed(network: Network, organization: Organization, secret: str) -> Se
 
 
 def advise_renewal(secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
-    """See `platforms.common.module_protocols.Certificates`."""
+    """Return the instructions for renewing the certificate in `secret`."""
     if secret == TLS_SECRET:
         return _RPC
     return _TESSERA if vault else _GATEWAY

@@ -1,4 +1,4 @@
-"""Changes that a running Besu or GoQuorum network does not support, with their reasons. Pure."""
+"""Detect changes that a running Besu or GoQuorum network does not support, and explain why (no I/O)."""
 
 from __future__ import annotations
 
@@ -13,8 +13,11 @@ from bevel_tui.records.network import Network
 
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """A member can get or lose its Tessera only at its installation, because an install hook creates the keys. No node
-    starts with a version that lacks the options of its chart."""
+    """Yield an effect for each unsupported change of the transaction manager or version.
+
+    Tessera can only be enabled or disabled when a member is installed, because an install hook creates its keys. A node
+    cannot start with a version that does not support the options its chart passes.
+    """
     applied = past.applied
     old_manager, new_manager = (read_settings(network).transaction_manager for network in (applied, wanted))
     if old_manager != new_manager and _list_member_owners(applied) & _list_member_owners(wanted):
@@ -24,7 +27,7 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
             str(new_manager),
             "never",
             "",
-            "the transaction manager's keys are created by a hook that runs only when a node is first installed: remove the members from "
+            "the transaction manager's keys are created by a hook that runs only when a node is first installed; remove the members from "
             "the preset, deploy, and add them again",
         )
     old_tag, new_tag = (network.platform.read_version() for network in (applied, wanted))
@@ -38,5 +41,5 @@ def _list_member_owners(network: Network) -> set[str]:
 
 
 def bound(past: PermanentFacts, organization: str) -> str | None:
-    """Always None, because only the genesis binds an organization to its place."""
+    """Return None, because only organizations in the genesis are tied to their cluster and namespace."""
     return None

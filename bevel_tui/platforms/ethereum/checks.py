@@ -1,4 +1,4 @@
-"""The checks of Besu and GoQuorum networks."""
+"""Health checks for Besu and GoQuorum networks."""
 
 from __future__ import annotations
 
@@ -38,26 +38,26 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
 
 RPC = "json-rpc"
-#: the charts' liveness probes begin after this time [(besu|quorum)-node/templates/node-statefulset.yaml]
+#: the initial delay of the charts' liveness probes, in seconds [(besu|quorum)-node/templates/node-statefulset.yaml]
 START = 180.0
 
 
 async def _probe_node(
     ask: Callable[..., Awaitable[ProbeResult]], endpoint: Endpoint, target: Target, trust: Trust | None
 ) -> ProbeResult:
-    if endpoint.token is not None and trust is None:  # another operator's certificate and token cannot be read
-        return await _probe_refusal(endpoint, target, trust)
+    if endpoint.token is not None and trust is None:  # we cannot read another operator's certificate and token
+        return await _probe_token_required(endpoint, target, trust)
     return await ask(target, trust, over_tls=endpoint.over_tls)
 
 
-async def _probe_refusal(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
+async def _probe_token_required(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     phases: dict[str, float] = {}
     response = await http(target, trust, endpoint.over_tls, phases)
     must_be_served(response, target, phases)
     if response.status != 401:
-        message = f"the node does not ask for a token (HTTP {response.status})"
+        message = f"the node does not require a token (HTTP {response.status})"
         raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases)
-    return ProbeResult("the node asks for a token", (*target.route, "HTTP 401"), phases)
+    return ProbeResult("the node requires a token", (*target.route, "HTTP 401"), phases)
 
 
 async def _probe_tessera(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
@@ -68,43 +68,46 @@ async def _probe_tessera(endpoint: Endpoint, target: Target, trust: Trust | None
 
 
 def node_questions(others: int, period: float | None = None, pause: float = 0.0, enough: int = 0) -> NodeQuestions:
-    """Questions for a node: whether its peers include the `others` nodes, and whether an idle chain creates a block
-    every `period` seconds, or at the latest after `pause` seconds. With `period` None, the chain creates blocks only
-    for transactions, so the second question is left out."""
+    """Return the checks that a node has the expected peers and that its chain is growing.
 
-    async def has_peers(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
+    `others` is the number of other nodes in the network. An idle chain should create a block every `period` seconds,
+    and after `pause` seconds at the latest. If `period` is None, the chain only creates blocks for transactions, so the
+    growth check is skipped.
+    """
+
+    async def check_peers(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
         return await peers(target, trust, over_tls=endpoint.over_tls, others=others, enough=enough)
 
-    async def makes_blocks(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
+    async def check_growth(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
         each = period or 1.0
         return await grows(target, trust, over_tls=endpoint.over_tls, period=each, pause=max(pause, each))
 
     asks: dict[str, Ask] = {}
     if others:
-        asks["ledger-peers"] = has_peers
+        asks["ledger-peers"] = check_peers
     if period is not None:
-        asks["ledger-grows"] = makes_blocks
+        asks["ledger-grows"] = check_growth
     return NodeQuestions(RPC, asks)
 
 
 def _list_node_clusters(network: Network, *, ours: bool = False) -> list[str]:
-    """The clusters of all nodes, or only of those in managed organizations, with one entry for each node."""
+    """Return the cluster of each node. With `ours`, only include the nodes of managed organizations."""
     organizations = [o for o in network.organizations if o.managed or not ours]
     return [o.cluster for o in organizations for r in releases(network, o) if r.chart in NODE_CHARTS]
 
 
 def _has_several_clusters(network: Network) -> bool:
-    """Whether the nodes are in several clusters. Then only the nodes of all clusters together form the ledger."""
+    """Return whether the nodes span several clusters, in which case no single cluster has the whole ledger."""
     return len(set(_list_node_clusters(network))) > 1
 
 
-def _choose_questions(network: Network, together: bool, ours: bool) -> NodeQuestions:
-    """The questions for a network's nodes. GoQuorum with raft creates blocks only for transactions."""
+def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQuestions:
+    """Return the checks to run on each node. GoQuorum with raft gets no growth check, as it creates no empty blocks."""
     platform = network.platform
     nodes = _list_node_clusters(network, ours=ours)
     if not nodes or not isinstance(platform, Besu | Quorum) or (_has_several_clusters(network) and not together):
         return NodeQuestions(RPC)
-    # a member of a later organization knows only the founder's nodes and the validators
+    # a member in another organization only knows the founder's nodes and the validators
     enough = min(max(len(releases(network, network.organizations[0])) - 1, count_validators(network)), len(nodes) - 1)
     if platform.consensus == "raft":
         return node_questions(len(nodes) - 1, enough=enough)
@@ -119,7 +122,7 @@ def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
 
 
 def _choose_timeout(network: Network) -> float:
-    """Seconds within which the nodes must have a transaction."""
+    """Return how many seconds to wait for a transaction to reach the nodes."""
     pause = 0.0 if read_settings(network).consensus == "raft" else longest_pause(network)
     return max(30.0, 2 * pause)
 
@@ -128,7 +131,7 @@ async def _prove_transaction(network: Network, sender: NodeInterface, readers: S
     return await prove(sender, readers, _choose_timeout(network))
 
 
-async def _private_transaction(
+async def _prove_private_transaction(
     network: Network,
     nodes: Sequence[ReachedNode],
     reports: Sequence[PodReport],
@@ -137,24 +140,26 @@ async def _private_transaction(
     return await private_transaction.prove(network, nodes, reports, endpoints, _choose_timeout(network))
 
 
-# ---------------------------------------------------------------- requests of a pod
+# ---------------------------------------------------------------- probes from inside a pod
 
 
 def pod_probes(others: int) -> PodProbes:
-    """Requests that a pod sends to nodes and transaction managers. `others` is the number of other nodes in the
-    network."""
+    """Return the probes that a pod sends to nodes and transaction managers.
+
+    `others` is the number of other nodes in the network.
+    """
     return {
-        RPC: PodProbe("eth", partial(_judge_block_number, others=others)),
-        "tessera": PodProbe("upcheck", _judge_upcheck),
+        RPC: PodProbe("eth", partial(_evaluate_block_number, others=others)),
+        "tessera": PodProbe("upcheck", _evaluate_upcheck),
     }
 
 
-def _judge_block_number(where: str, answer: str, others: int) -> AnswerVerdict:
+def _evaluate_block_number(where: str, answer: str, others: int) -> AnswerVerdict:
     try:
         replies = {reply["id"]: reply["result"] for reply in json.loads(answer)}
         height, count = int(replies[1], 16), int(replies[2], 16)
     except (ValueError, TypeError, KeyError, RecursionError):
-        summary = f"{where} is not responding as an Ethereum node"
+        summary = f"{where} did not return a valid Ethereum JSON-RPC response"
         return AnswerVerdict("failed", summary, "protocol-answer", (answer[:200],))
     evidence = (f"eth_blockNumber {height}, net_peerCount {count}",)
     if count == 0 and others > 0:
@@ -163,18 +168,21 @@ def _judge_block_number(where: str, answer: str, others: int) -> AnswerVerdict:
     return AnswerVerdict("ok", summary, None, evidence)
 
 
-def _judge_upcheck(where: str, answer: str) -> AnswerVerdict | None:
+def _evaluate_upcheck(where: str, answer: str) -> AnswerVerdict | None:
     return unhealthy_component(where, answer, [] if "up" in answer.lower() else [answer[:100]])
 
 
 def _find_quorum(network: Network) -> int:
-    """How many validators can begin a ledger from block 0. Only the founder's are in the genesis."""
+    """Return how many validators are needed to start the chain from block 0.
+
+    Only the founder's validators count, because the others are not in the genesis.
+    """
     consensus = read_settings(network).consensus
     return quorum(ethereum_roles(network, founder(network)).validators, consensus)
 
 
 def _describe_round_timers(network: Network) -> RoundTimers:
-    """A new validator may miss a round before it logs a block."""
+    """Return the quorum and timeout for consensus, allowing a new validator to miss one round before it logs a block."""
     needed = quorum(count_validators(network), read_settings(network).consensus)
     return RoundTimers(needed, longest_pause(network) + REQUEST_TIMEOUT, "admit-validators")
 
@@ -189,14 +197,14 @@ CHECKS = Checks(
         "tessera": ProtocolProbe(_probe_tessera),
     },
     pod_probes=lambda network: pod_probes(len(_list_node_clusters(network)) - 1),
-    nodes=_choose_questions,
+    nodes=_choose_node_checks,
     asked_again=lambda network: frozenset({RPC} if _has_several_clusters(network) else ()),
     compare=(compare_ledgers, compare_nodes, mesh),
     common=_describe_ledger,
     node_metrics=describe_metrics,
     health=pod_checks,
     transaction=_prove_transaction,
-    private_transaction=_private_transaction,
+    private_transaction=_prove_private_transaction,
     transaction_inside=lambda network, pods: pod_transaction.prove(network, pods, _choose_timeout(network)),
     transaction_probe=RPC,
     exposure_probes={RPC: exposure.probe_administration},

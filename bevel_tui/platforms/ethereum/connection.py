@@ -1,4 +1,4 @@
-"""Addresses and numbers that Ethereum clients need, and a client program that reads them."""
+"""Generate the connection details and the sample client for a Besu or GoQuorum network."""
 
 from __future__ import annotations
 
@@ -15,14 +15,17 @@ _TEMPLATES = Path(__file__).with_name("contracts")
 
 
 def wanted(network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText, ...]:
-    """The certificates and tokens of this operator's organizations. Nodes provide the chain's genesis themselves."""
+    """Return the locations of the certificates and tokens of this operator's organizations.
+
+    The genesis is not included, because clients get it from the nodes.
+    """
     own_names = {organization.name for organization in network.organizations if organization.managed}
     own_endpoints = (endpoint for endpoint in endpoints if endpoint.organization in own_names)
     return tuple(dict.fromkeys(place for endpoint in own_endpoints for _, _, place in _list_credentials(endpoint)))
 
 
 def _list_credentials(endpoint: Endpoint) -> list[tuple[str, str, PublicText]]:
-    """The field in a node's entry, the file name and the place of everything that its clients need."""
+    """Return (field in the node's entry, file name, location) for each credential that a client needs."""
     if endpoint.token is None or endpoint.trust is None:
         return []
     return [
@@ -32,7 +35,7 @@ def _list_credentials(endpoint: Endpoint) -> list[tuple[str, str, PublicText]]:
 
 
 def _build_port_forward(endpoint: Endpoint, cluster: Cluster) -> list[str]:
-    """The command that forwards a free port of the user's machine to a node."""
+    """Return the kubectl command that forwards a free local port to a node."""
     host, _, port = endpoint.service.rpartition(":")
     service, _, namespace = host.partition(".")
     return [
@@ -50,7 +53,7 @@ def _build_port_forward(endpoint: Endpoint, cluster: Cluster) -> list[str]:
 
 
 def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, object]:
-    """One document for the whole network, the files that it names, and the client program."""
+    """Return the network's connection document, the files it refers to, and the sample client."""
     platform = read_settings(network)
     nodes: dict[tuple[str, str], dict[str, object]] = {}
     files = {name: (_TEMPLATES / f"{name}.tpl").read_text("utf-8") for name in ("client.py", "connection.py")}

@@ -1,4 +1,4 @@
-"""How long a healthy chain may create no block, and how many validators it needs."""
+"""Calculate how long a healthy chain may go without a block, and how many validators it needs."""
 
 from __future__ import annotations
 
@@ -11,28 +11,28 @@ from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 
-#: seconds between two blocks of an idle GoQuorum chain with QBFT (quorum-genesis, emptyBlockPeriod)
+#: seconds between blocks on an idle GoQuorum chain with QBFT (quorum-genesis, emptyBlockPeriod)
 EMPTY_BLOCK_PERIOD = 60
-#: the most seconds until validators first choose another proposer (both genesis charts, requesttimeoutseconds)
+#: the maximum seconds before validators first switch to another proposer (both genesis charts, requesttimeoutseconds)
 REQUEST_TIMEOUT = 20
 
 
 def count_validators(network: Network) -> int:
-    """The number of validators in all organizations."""
+    """Return the total number of validators across all organizations."""
     return sum(ethereum_roles(network, organization).validators for organization in network.organizations)
 
 
 def idle_period(platform: Besu | Quorum) -> float:
-    """Seconds between two blocks without transactions."""
+    """Return the number of seconds between blocks when there are no transactions."""
     empty_period = (platform.empty_block_period or 0) if isinstance(platform, Besu) else EMPTY_BLOCK_PERIOD
     return float(max(platform.block_period, empty_period if platform.consensus == "qbft" else 0))
 
 
 def longest_pause(network: Network) -> float:
-    """The longest time in seconds without a new block on an idle chain, while the largest tolerated number of
-    validators is down.
+    """Return the longest gap between blocks on an idle chain, in seconds, or 0 on platforms without validators.
 
-    Each failed round takes twice as long as the one before. 0 on platforms without validators.
+    This assumes that as many validators are down as the chain tolerates. Each failed round takes twice as long as the
+    previous one.
     """
     if not isinstance(network.platform, Besu | Quorum):
         return 0.0
@@ -41,12 +41,12 @@ def longest_pause(network: Network) -> float:
 
 
 def quorum(validators: int, consensus: str) -> int:
-    """The smallest number of `validators` that make blocks without the others."""
+    """Return how many of the `validators` must be running for the chain to create blocks."""
     return max(1, validators // 2 + 1 if consensus == "clique" else -(-2 * validators // 3))
 
 
 def describe_cluster_loss(network: Network) -> Iterator[str]:
-    """A note on the clusters whose loss would stop the ledger. None for a network in one cluster."""
+    """Yield a note saying which clusters the ledger cannot afford to lose, unless there is only one cluster."""
     counts: Counter[str] = Counter()
     for organization in network.organizations:
         counts[organization.cluster] += ethereum_roles(network, organization).validators

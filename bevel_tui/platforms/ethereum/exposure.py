@@ -1,4 +1,4 @@
-"""Checks of what Besu and GoQuorum nodes offer to strangers: one request through the gateway, and rules for their objects."""
+"""Find security exposures in Besu and GoQuorum nodes, by probing the gateway and inspecting their objects."""
 
 from __future__ import annotations
 
@@ -25,8 +25,8 @@ from bevel_tui.records.objects import KubeObject, KubeService, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
-#: methods that only read, from the APIs for administration, votes and accounts of both programs
-_READING_METHODS = (
+#: read-only methods from the admin, voting and account APIs of both clients
+_READ_ONLY_METHODS = (
     "admin_nodeInfo",
     "debug_gcStats",
     "debug_metrics",
@@ -36,52 +36,55 @@ _READING_METHODS = (
     "clique_proposals",
     "personal_listAccounts",
 )
-#: the Service ports of Tessera that need no login [(besu|quorum)-tessera-node/templates/service.yaml]
-_TESSERA_PORTS = {9101: "Tessera's API for its node", 9080: "Tessera's third-party API", 3306: "Tessera's database"}
+#: Tessera's Service ports that require no authentication [(besu|quorum)-tessera-node/templates/service.yaml]
+_TESSERA_PORTS = {9101: "Tessera's Q2T API", 9080: "Tessera's third-party API", 3306: "Tessera's database"}
 _SAMPLE_PASSWORD = "password"  # noqa: S105 - what Bevel's charts use by default
 
 
 async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """Request `_READING_METHODS` in one batch. Raises ProbeError."""
-    calls = [{"jsonrpc": "2.0", "id": n, "method": method, "params": []} for n, method in enumerate(_READING_METHODS)]
+    """Check whether a route accepts admin methods, by calling read-only ones in a batch.
+
+    Raise ProbeError if the node does not return a valid response.
+    """
+    calls = [{"jsonrpc": "2.0", "id": n, "method": method, "params": []} for n, method in enumerate(_READ_ONLY_METHODS)]
     phases: dict[str, float] = {}
     headers = {"Content-Type": "application/json"}
     body = json.dumps(calls).encode()
     response = await http(target, trust, endpoint.over_tls, phases, method="POST", headers=headers, body=body)
     must_be_served(response, target, phases)
     try:
-        answered = [_READING_METHODS[answer["id"]] for answer in json.loads(response.body) if "result" in answer]
+        accepted = [_READ_ONLY_METHODS[answer["id"]] for answer in json.loads(response.body) if "result" in answer]
     except (ValueError, TypeError, LookupError, RecursionError):
-        message = "the node did not answer a batch of requests"
+        message = "the node returned an invalid response to a batch request"
         raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases) from None
-    if not answered:
-        return ProbeResult("the route refuses administration and votes", target.route, phases)
-    summary = "the route accepts methods for administration"
-    evidence = (*target.route, f"answered: {', '.join(answered)}")
+    if not accepted:
+        return ProbeResult("the route rejects admin and voting methods", target.route, phases)
+    summary = "the route accepts admin methods"
+    evidence = (*target.route, f"accepted: {', '.join(accepted)}")
     return ProbeResult(summary, evidence, phases, warning=True, code="exposure-admin-route")
 
 
 def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
-    """See `Checks.find_exposures`."""
+    """Yield problems for exposed admin APIs, insecure Tessera passwords and pods that can read Secrets."""
     routes = tuple(line for route in objects.routes for line in _describe_route(route, objects))
     if routes:
-        yield Problem("its routes expose administration APIs", code="exposure-admin-port", evidence=routes)
+        yield Problem("its routes expose admin APIs", code="exposure-admin-port", evidence=routes)
     if read_settings(network).account_password is None and (databases := _list_databases(objects)):
         yield Problem(
-            "Tessera's databases accept the password of Bevel's samples",
+            "Tessera's databases accept Bevel's sample password",
             code="exposure-known-password",
             evidence=databases,
         )
     config_maps = _list_plain_passwords(objects)
     if config_maps:
         yield Problem(
-            "ConfigMaps contain the password of Tessera's key", code="exposure-plain-password", evidence=config_maps
+            "ConfigMaps contain the password for Tessera's key", code="exposure-plain-password", evidence=config_maps
         )
     yield from find_secret_readers(objects)
 
 
 def _describe_route(route: Route, objects: NamespaceObjects) -> Iterator[str]:
-    """One line for each operation beyond reading and sending that a route leads to."""
+    """Yield a line for each privileged feature that a route exposes, beyond reading and sending transactions."""
     backend = route.backend
     if backend is None or not (workload := Workload(objects.find("StatefulSet", backend.service))):
         return
@@ -89,14 +92,14 @@ def _describe_route(route: Route, objects: NamespaceObjects) -> Iterator[str]:
     numbers = {entry.text("name"): entry.number("port") for entry in service.ports}
     port = backend.port if isinstance(backend.port, int) else numbers.get(backend.port, 0)
     for operation in _list_operations(port, _read_settings(workload, objects)):
-        yield f"{KubeObject(route.object).name} leads to {operation}"
+        yield f"{KubeObject(route.object).name} exposes {operation}"
 
 
 def _list_operations(port: int, settings: str) -> Iterator[str]:
     if port in _TESSERA_PORTS:
         yield _TESSERA_PORTS[port]
     elif port == ADMINISTRATION_PORT:
-        yield "the port for administration"
+        yield "the admin port"
     elif port in (HTTP_PORT, WS_PORT, TOKEN_PORT):
         node_ports = (HTTP_PORT, WS_PORT) if port == TOKEN_PORT else (port,)
         apis = {api for node_port in node_ports for api in read_apis(settings, node_port) or ()} & ADMINISTRATION_APIS
@@ -107,14 +110,14 @@ def _list_operations(port: int, settings: str) -> Iterator[str]:
 
 
 def _read_settings(workload: Workload, objects: NamespaceObjects) -> str:
-    """The arguments of a node's containers, and Besu's config.toml."""
+    """Return the arguments of a node's containers and Besu's config.toml as one string."""
     texts = [argument for container in workload.pod_spec.containers for argument in container.texts("args")]
     config_map = KubeObject(objects.find("ConfigMap", f"{workload.name}-besu-config"))
     return "\n".join([*texts, config_map.text("data", "config.toml")])
 
 
 def _list_databases(objects: NamespaceObjects) -> tuple[str, ...]:
-    """The databases that other pods can reach."""
+    """Describe each Tessera database that other pods can reach."""
     return tuple(
         f"{workload.name} listens on port 3306"
         for workload in map(Workload, objects.workloads)

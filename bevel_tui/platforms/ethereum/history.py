@@ -1,4 +1,4 @@
-"""The history of a running Besu or GoQuorum network: how many validators its organizations have, and have had."""
+"""Track how many validators each organization of a running Besu or GoQuorum network has, and has ever had."""
 
 from __future__ import annotations
 
@@ -14,41 +14,44 @@ from bevel_tui.records.network import Network
 
 _VOTERS_KEY = "voters.json"
 _VOTING_KEY = "voting.json"
-#: the release that publishes an organization's validators. Nobody can vote for them before it has succeeded
+#: the release that publishes an organization's validators; nobody can vote for them until it has succeeded
 ANNOUNCEMENT = "announce-validators"
 
 
 @dataclass(frozen=True, slots=True)
 class MostValidators:
-    """The founder's largest number, and the result of `list_voters`. `voting` is the result of `count_voting` while a
-    deployment is incomplete."""
+    """The recorded high-water marks of the validator counts.
+
+    `of_founder` is the most validators the founder has ever had, and `voters` is the result of `list_voters`. `voting`
+    holds the result of `count_voting` while a deployment is incomplete.
+    """
 
     of_founder: int = 0
     voters: Mapping[str, int] = field(default_factory=dict)
     voting: Mapping[str, int] | None = None
 
 
-def _read(past: PermanentFacts | None) -> MostValidators:
+def _read_history(past: PermanentFacts | None) -> MostValidators:
     return past.ledger if past is not None and isinstance(past.ledger, MostValidators) else MostValidators()
 
 
 def validators_of(network: Network) -> int:
-    """The founder's number of validators."""
+    """Return how many validators the founder has."""
     return ethereum_roles(network, founder(network)).validators
 
 
 def most_validators(past: PermanentFacts | None) -> int:
-    """The largest number of validators that the founder has had."""
-    return _read(past).of_founder
+    """Return the most validators that the founder has ever had."""
+    return _read_history(past).of_founder
 
 
 def list_voters(past: PermanentFacts | None, network: Network) -> dict[str, int]:
-    """The organizations that vote by `besu.membership`, each with the largest number of validators that it has had.
+    """Return the organizations that vote through `besu.membership`, each with the most validators it has ever had.
 
-    Empty while the genesis has all validators. Also empty for GoQuorum, and for a Besu network that keeps the votes of
-    Bevel's chart, which reach the founder's validators only.
+    The result is empty as long as all validators are in the genesis. It is also empty for GoQuorum, and for a Besu
+    network that still uses the voting in Bevel's chart, which only reaches the founder's validators.
     """
-    recorded = _read(past).voters
+    recorded = _read_history(past).voters
     first = founder(network)
     founded = validators_of(network if past is None else past.founding)
     if network.platform.type != "besu" or first.state == "existing":
@@ -63,8 +66,8 @@ def list_voters(past: PermanentFacts | None, network: Network) -> dict[str, int]
 
 
 def count_voting(past: PermanentFacts) -> Mapping[str, int]:
-    """The most validators of each organization that the ledger may have now."""
-    recorded = _read(past).voting
+    """Return, for each organization, the maximum number of its validators that may currently be active on the ledger."""
+    recorded = _read_history(past).voting
     return _count_wanted(past.applied) if recorded is None or past.is_complete else recorded
 
 
@@ -74,7 +77,7 @@ def _count_wanted(network: Network) -> dict[str, int]:
 
 
 def after(past: PermanentFacts, network: Network) -> MostValidators:
-    """The ledger's history for a deployment of `network`. A plan changes no vote."""
+    """Return the history to record when `network` is deployed. Planning alone does not change who votes."""
     is_new = past.ledger is None and past.applied is past.founding
     voting = {founder(network).name: validators_of(network)} if is_new else count_voting(past)
     return MostValidators(
@@ -85,8 +88,11 @@ def after(past: PermanentFacts, network: Network) -> MostValidators:
 
 
 def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> MostValidators:
-    """The history with the validators that may have been voted in. Those that were to leave count until all has succeeded."""
-    ledger = _read(past)
+    """Return the history updated with the validators that may have been voted in by now.
+
+    Validators that are being removed still count until the whole deployment has succeeded.
+    """
+    ledger = _read_history(past)
     wanted = _count_wanted(past.applied)
     if ledger.voting is None or past.is_complete:
         return replace(ledger, voting=None)
@@ -100,12 +106,12 @@ def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> MostValid
 
 
 def grew(past: PermanentFacts) -> bool:
-    """Always False, because members do not need the recorded past."""
+    """Return False, because members do not need the recorded state."""
     return False
 
 
 def to_data(ledger: MostValidators) -> dict[str, str]:
-    """Convert the history to entries of a ConfigMap."""
+    """Serialize the history as ConfigMap data."""
     data = {"validators": str(ledger.of_founder)}
     if ledger.voters:
         data[_VOTERS_KEY] = json.dumps(ledger.voters, sort_keys=True)
@@ -115,7 +121,7 @@ def to_data(ledger: MostValidators) -> dict[str, str]:
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> MostValidators:
-    """Read the history from these entries. Raises ValueError or TypeError for invalid data."""
+    """Parse the history from ConfigMap data. Raise ValueError or TypeError if the data is invalid."""
     voting = _read_counts(data[_VOTING_KEY]) if _VOTING_KEY in data else None
     return MostValidators(int(data.get("validators") or 0), _read_counts(data.get(_VOTERS_KEY) or "{}"), voting)
 

@@ -1,7 +1,7 @@
-"""Read the validators of a Besu or GoQuorum ledger.
+"""Read the current validators from a Besu or GoQuorum ledger.
 
-The method that lists them belongs to the API for votes, which closed nodes do not publish. But every block of QBFT and IBFT
-has them in its header. Only Clique needs the method.
+The RPC method that lists them is part of the voting API, which closed nodes do not expose. With QBFT and IBFT, they are
+read from the block header instead, so only Clique needs that method.
 """
 
 from __future__ import annotations
@@ -22,37 +22,39 @@ from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.network import Network
 from bevel_tui.tasks import run_tasks
 
-#: seconds for the other nodes after one has answered
-_AFTER_FIRST = 1.0
+#: how many seconds to wait for the other nodes once one has responded
+_GRACE_SECONDS = 1.0
 
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
-    """See `MemberReader.read_members`. The node with the newest block counts.
+    """Return the validators according to the node with the most recent block. See `MemberReader.read_members`.
 
-    Nodes are asked by their public names. If none answers, they are asked through the API servers.
+    Nodes are queried at their public hostnames first, and through the API servers if none responds.
     """
     nodes = await access.nodes("json-rpc")
     public = [node for node in nodes if node.target is not None]
     forwarded = [replace(node, target=None) for node in nodes if node.endpoint.cluster in access.clusters]
     for group in (public, forwarded):
-        height, addresses = max(await _ask_nodes(network, access, group), default=(0, []))
-        if height:  # a node that has only the genesis knows no vote
+        height, addresses = max(await _query_nodes(network, access, group), default=(0, []))
+        if height:  # a node that only has the genesis block has not seen any votes
             return {VALIDATORS: dict.fromkeys(addresses, "")}
-    raise LedgerUnreadable("no node has reported the validators")
+    raise LedgerUnreadable("none of the nodes returned the list of validators")
 
 
-async def _ask_nodes(network: Network, access: ContractAccess, nodes: list[NodeAccess]) -> list[tuple[int, list[str]]]:
-    """The answers that arrive soon after the first, so that a node that hangs costs no timeout."""
-    async with run_tasks(*(_ask_node(network, access, node) for node in nodes)) as tasks:
+async def _query_nodes(
+    network: Network, access: ContractAccess, nodes: list[NodeAccess]
+) -> list[tuple[int, list[str]]]:
+    """Query the nodes concurrently, and stop waiting shortly after the first response in case a node hangs."""
+    async with run_tasks(*(_query_node(network, access, node) for node in nodes)) as tasks:
         for first in asyncio.as_completed(tasks):
             if (await first)[0]:
-                await asyncio.wait(tasks, timeout=_AFTER_FIRST)
+                await asyncio.wait(tasks, timeout=_GRACE_SECONDS)
                 break
         return [task.result() for task in tasks if task.done()]
 
 
-async def _ask_node(network: Network, access: ContractAccess, node: NodeAccess) -> tuple[int, list[str]]:
-    """The number of the node's newest block, and its validators. 0 and none if it does not tell them."""
+async def _query_node(network: Network, access: ContractAccess, node: NodeAccess) -> tuple[int, list[str]]:
+    """Return the node's latest block number and its validators, or ``(0, [])`` if it does not report them."""
     consensus = read_settings(network).consensus
     try:
         async with AsyncExitStack() as stack:

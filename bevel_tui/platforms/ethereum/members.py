@@ -1,4 +1,4 @@
-"""The list of validators that a Besu or GoQuorum ledger keeps. Votes change it. Pure."""
+"""Model the validator set of a Besu or GoQuorum ledger, which changes through votes (no I/O)."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ from bevel_tui.platforms.ethereum.names import list_validators
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
 
-#: the name of the list, and the value for ``--allow-destructive`` that overrules the recorded validators
+#: the name of the list, and the ``--allow-destructive`` value that overrides the recorded validators
 VALIDATORS = "validators"
-#: a vote can make any node a validator
+#: any node can be voted in as a validator
 ROLES = ("validator", "member")
-VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while they run"
-_ADVICE = "first vote out the validators that were voted in by hand, or keep more nodes"
+VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while still running"
+_ADVICE = "first vote out the validators that were voted in manually, or keep more nodes"
 
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """The validators that vote on a removal, and those that make blocks after it."""
+    """Yield two memberships: the validators that vote on a removal, and those that create blocks afterwards."""
     staying = {organization.name for organization in wanted.organizations}
     first = founder(past.applied).name
     voters = tuple(list_voters(past, staying))
-    if first not in staying or not voters:  # without the founder, the ledger begins again
+    if first not in staying or not voters:  # without the founder, the ledger starts from scratch
         return
     yield Membership(
         service="the ledger",
@@ -61,7 +61,10 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
 
 
 def list_voters(past: PermanentFacts, staying: set[str]) -> Iterator[Member]:
-    """The validators that the ledger may have now. Those of an organization that stays run until they are voted out."""
+    """Yield the validators that may currently be active on the ledger.
+
+    Those in `staying` organizations keep running until they are voted out.
+    """
     network = past.applied
     known = {**past.joined, **{one.name: one for one in (*past.deployed.organizations, *network.organizations)}}
     for name, count in count_voting(past).items():
@@ -73,7 +76,7 @@ def list_voters(past: PermanentFacts, staying: set[str]) -> Iterator[Member]:
 def find_key(
     organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
 ) -> str:
-    """The address of the node's key, in lower case. GoQuorum's Secret has the namespace in its name."""
+    """Return the lowercase address of a node's key. In GoQuorum, the Secret's name includes the namespace."""
     from eth_hash.auto import keccak
 
     name = full_name(release.chart, release.name)
@@ -85,7 +88,7 @@ def find_key(
 
 
 def has_left(past: PermanentFacts, release: str) -> bool:
-    """Whether the ledger has answered, and does not have the validator with this name."""
+    """Return whether the ledger has confirmed that the node `release` is not a validator."""
     listed = past.listed.members.get(VALIDATORS)
     keys = [key for (_, name), key in past.listed.node_keys.items() if name == release]
     return listed is not None and bool(keys) and listed.keys().isdisjoint(keys)

@@ -1,7 +1,7 @@
-"""Metrics, alert rules and the dashboard for Besu and GoQuorum.
+"""Metrics, alert rules and the Grafana dashboard for Besu and GoQuorum.
 
-The names of metrics are from the programs' sources: EIP-2159 and ethereum/core/chain/DefaultBlockchain.java for Besu;
-core/blockchain.go, core/tx_pool.go and p2p/metrics.go for GoQuorum.
+The metric names come from the clients' source code: EIP-2159 and ethereum/core/chain/DefaultBlockchain.java for Besu,
+and core/blockchain.go, core/tx_pool.go and p2p/metrics.go for GoQuorum.
 """
 
 from __future__ import annotations
@@ -23,17 +23,20 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep, Step
 
-#: the shortest time without a block that counts: several scrapes at Prometheus' default interval of a minute
+#: the shortest gap between blocks to alert on, in seconds: several scrapes at Prometheus' default interval of a minute
 SHORTEST_PAUSE = 300
 
 
 @dataclass(frozen=True, slots=True)
 class ProgramMetrics:
-    """A program's metrics. `waiting` are transactions that no block contains yet, under the name of each kind of pool.
-    `transactions` are those of the last block."""
+    """The metric names and ports of an Ethereum client.
+
+    `waiting` names the metric for pending transactions in each kind of transaction pool. `transactions` names the
+    metric for the number of transactions in the latest block.
+    """
 
     title: str
-    #: the chart with the monitoring of an organization
+    #: the chart that installs an organization's monitoring
     chart: str
     ports: tuple[MetricsPort, ...]
     height: str
@@ -42,26 +45,30 @@ class ProgramMetrics:
     transactions: str | None = None
 
 
-def _tessera(chart: str) -> MetricsPort:
-    """Tessera serves metrics on all its ports. [besu-tessera-node/templates/servicemonitor.yaml]"""
+def _describe_tessera_port(chart: str) -> MetricsPort:
+    """Return Tessera's metrics port. It serves metrics on all its ports.
+
+    [besu-tessera-node/templates/servicemonitor.yaml]
+    """
     return MetricsPort(chart, THIRD_PARTY_PORT, workload="tessera", role="transaction-manager")
 
 
 BESU = ProgramMetrics(
     "Besu",
     "besu-monitoring",
-    (_tessera("besu-node"), MetricsPort("besu-node", 9545)),
+    (_describe_tessera_port("besu-node"), MetricsPort("besu-node", 9545)),
     height="ethereum_blockchain_height",
     peers="ethereum_peer_count",
-    # the layered pool; the sequenced pool and Besu before 23.10 [TransactionPoolMetrics.java, AbstractPendingTransactionsSorter.java]
+    # the first is for the layered pool, the second for the sequenced pool and Besu before 23.10
+    # [TransactionPoolMetrics.java, AbstractPendingTransactionsSorter.java]
     waiting=("besu_transaction_pool_number_of_transactions", "besu_transaction_pool_transactions"),
     transactions="besu_blockchain_chain_head_transaction_count",
 )
 QUORUM = ProgramMetrics(
     "GoQuorum",
     "quorum-monitoring",
-    # the chart starts geth with its metrics at the port of pprof, where they have this path [internal/debug/flags.go]
-    (_tessera("quorum-node"), MetricsPort("quorum-node", 9545, "/debug/metrics/prometheus")),
+    # the chart makes geth serve metrics on the pprof port, where they are at this path [internal/debug/flags.go]
+    (_describe_tessera_port("quorum-node"), MetricsPort("quorum-node", 9545, "/debug/metrics/prometheus")),
     height="chain_head_block",
     peers="p2p_peers",
     waiting=("txpool_pending",),
@@ -72,7 +79,10 @@ PROGRAMS = {program.chart: program for program in (BESU, QUORUM)}
 def plan_steps(
     network: Network, organization: Organization, own: Sequence[Step], render: Callable[[ReleaseStep], Sequence[Object]]
 ) -> tuple[ReleaseStep, ...]:
-    """The release with which Prometheus and Grafana find the nodes in an organization's `own` steps, if the preset has it."""
+    """Return the release that adds an organization's nodes to Prometheus and Grafana, if monitoring is enabled.
+
+    `own` are the organization's other steps.
+    """
     if network.monitoring is None:
         return ()
     program = BESU if network.platform.type == "besu" else QUORUM
@@ -89,9 +99,9 @@ def plan_steps(
 
 
 def _describe_ledger(network: Network, organization: Organization) -> dict[str, object]:
-    """The numbers on which an organization's alert rules depend."""
+    """Return the parameters of an organization's alert rules."""
     total = count_validators(network)
-    # no operator of a consortium sees the metrics of all validators
+    # in a consortium, no single operator sees the metrics of all validators
     has_all = not is_joining(network, organization) and ethereum_roles(network, organization).validators == total
     validators = total if has_all else 0
     return {
@@ -99,7 +109,7 @@ def _describe_ledger(network: Network, organization: Organization) -> dict[str, 
         "nodes": sum(_count_nodes(network, owner) for owner in network.organizations),
         "validators": validators,
         "quorum": quorum(validators, read_settings(network).consensus),
-        # another program chose how long an adopted ledger waits for transactions
+        # an adopted ledger was configured by another tool, so it may not create blocks while idle
         "idleBlocks": founder(network).state == "new",
     }
 
@@ -110,7 +120,7 @@ def _count_nodes(network: Network, organization: Organization) -> int:
 
 
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """All objects of the chart."""
+    """Build all objects of the monitoring chart."""
     program = PROGRAMS[step.chart]
     values = JsonView(step.values)
     rules = alert_rules.build_groups(str(step.namespace), step.values, build_rules(program, values))
@@ -118,7 +128,10 @@ def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def build_rules(program: ProgramMetrics, values: JsonView) -> list[MutableObject]:
-    """The rules about the whole ledger. They are equal for all organizations, so Alertmanager sends each alert once."""
+    """Build the alert rules for the ledger as a whole.
+
+    They are identical for all organizations, so Alertmanager sends each alert only once.
+    """
     ledger = values["ledger"]
     nodes = select_network(values)
     height = f"{program.height}{nodes}"
@@ -141,7 +154,9 @@ def build_rules(program: ProgramMetrics, values: JsonView) -> list[MutableObject
     ]
     if ledger["nodes"] > 1:
         rules.append(alert_rules.build_peers_rule(f"{program.peers}{nodes}"))
-    if "verdict" in values:  # a node need not be connected to all others, so its blocks must have stopped, too
+    if (
+        "verdict" in values
+    ):  # a node need not be connected to every other node, so the rule also requires that blocks have stopped
         local = "max by (bevel_network, bevel_cluster)"
         stalled = f"{local} ({height}) <= {local} ({height} offset {values['verdict']['partitionPause']}s)"
         rules.append(alert_rules.build_partition_rule(f"{program.peers}{nodes}", "bevel_network", stalled))
@@ -151,7 +166,7 @@ def build_rules(program: ProgramMetrics, values: JsonView) -> list[MutableObject
 
 
 def build_dashboard(program: ProgramMetrics, values: JsonView) -> MutableObject:
-    """The dashboard of the network."""
+    """Build the network's Grafana dashboard."""
     network = values["network"]
     nodes = f'{{bevel_network="{network}",{CLUSTERS}}}'
     height = f"{program.height}{nodes}"

@@ -1,4 +1,4 @@
-"""The names in a Besu or GoQuorum network: releases, hosts, and the objects of their charts."""
+"""Release names, hostnames and object names for Besu and GoQuorum networks."""
 
 from __future__ import annotations
 
@@ -14,26 +14,27 @@ from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import Endpoint
 
-#: charts of Ethereum nodes, which have their own p2p port and host
+#: the charts that install Ethereum nodes, each of which has its own p2p port and hostname
 NODE_CHARTS = frozenset({"besu-node", "quorum-node"})
 
 
 def besu_roles(organization: Organization) -> BesuRoles:
-    """The organization's Besu nodes, with the model's defaults for missing values."""
+    """Return the organization's Besu node counts, using the model's defaults for missing values."""
     return organization.nodes("besu", BesuRoles)
 
 
 def ethereum_roles(network: Network, organization: Organization) -> BesuRoles | QuorumRoles:
-    """The organization's validators and members on either platform."""
+    """Return the organization's validator and member counts, for either Besu or GoQuorum."""
     return organization.nodes("quorum", QuorumRoles) if network.platform.type == "quorum" else besu_roles(organization)
 
 
 def releases(network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
-    """Genesis, validators and members, in the order of their installation. Besu counts from 1, and GoQuorum from 0.
+    """Return an organization's genesis, validator and member releases in installation order.
 
-    A node finds its key from the genesis only with the name ``validator-<i>``. Other nodes are called
-    ``validator-<org>-<i>`` (only Besu has them) and ``member-<org>-<i>``. These names are unique over the network, because
-    hosts do not contain the namespace. They are also no substring of ``<org>-bes``, with which Besu's charts would confuse them.
+    Besu numbers its nodes from 1, and GoQuorum from 0. A node only picks up its genesis key if it is named
+    ``validator-<i>``. Other nodes are named ``validator-<org>-<i>`` (Besu only) and ``member-<org>-<i>``. These names
+    must be unique across the network, because hostnames do not include the namespace. They must also not be substrings
+    of ``<org>-bes``, or Besu's charts would confuse the two.
     """
     kind = network.platform.type
     roles = ethereum_roles(network, organization)
@@ -53,25 +54,28 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
 
 
 def with_validators(network: Network, organization: Organization, count: int) -> Organization:
-    """The organization with this number of validators."""
+    """Return a copy of the organization with `count` validators."""
     roles = ethereum_roles(network, organization).model_copy(update={"validators": count})
     return organization.model_copy(update={network.platform.type: roles})
 
 
 def list_validators(network: Network, organization: Organization, count: int) -> tuple[NamedRelease, ...]:
-    """The first `count` validators that an organization has, has had, or would have."""
+    """Return the releases of an organization's first `count` validators, whether or not they currently exist."""
     return releases(network, with_validators(network, organization, count))[1 : count + 1]
 
 
 def choose_rpc_access(network: Network, organization: Organization) -> Literal["public", "token", "none"]:
-    """Who can use an organization's JSON-RPC from outside its cluster. Adopted organizations keep their routes."""
+    """Return how an organization's JSON-RPC API is exposed outside its cluster.
+
+    Adopted organizations keep their public routes.
+    """
     if network.gateway.type == "none":
         return "none"
     return network.exposure.rpc if organization.state == "new" else "public"
 
 
 def hosts(network: Network, organization: Organization, release: NamedRelease, ports: PortMap) -> tuple[NamedHost, ...]:
-    """The hosts of a Besu or GoQuorum node behind a gateway. Empty without a domain."""
+    """Return the hosts that the gateway serves for a node, or an empty tuple if there is no domain."""
     domain = domain_of(network, organization)
     if release.chart not in NODE_CHARTS or domain is None:
         return ()
@@ -89,29 +93,30 @@ def hosts(network: Network, organization: Organization, release: NamedRelease, p
 
 
 def has_tessera(network: Network, release: NamedRelease) -> bool:
-    """Whether a Besu or GoQuorum node has a transaction manager. All members have one if the platform's settings
-    contain it."""
+    """Return whether a node has a Tessera transaction manager. If the preset enables Tessera, every member has one."""
     return release.role == "member" and read_settings(network).transaction_manager == "tessera"
 
 
 def list_managers(network: Network, organization: Organization) -> list[NamedRelease]:
-    """The nodes of an organization that have a transaction manager."""
+    """Return the organization's nodes that have a transaction manager."""
     return [release for release in releases(network, organization) if has_tessera(network, release)]
 
 
 def name_node(endpoint: Endpoint) -> tuple[str, str, str]:
-    """What all endpoints of one node have in common: cluster, organization and release."""
+    """Return (cluster, organization, release), which identifies the node that an endpoint belongs to."""
     return endpoint.cluster, endpoint.organization, endpoint.release
 
 
 def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str, str, int]]:
-    """Triples (kind, name, limit) for the objects that the charts name after a release. A Job's name becomes a label
-    of its pods."""
+    """Yield (kind, name, length limit) for the objects that the charts name after a release.
+
+    Job names have the limit of a label value, because they are used as labels on the Job's pods.
+    """
     if release.chart not in NODE_CHARTS:
         return
-    wholes = [whole_name(release.chart, release.name)]
+    full_names = [whole_name(release.chart, release.name)]
     if has_tessera(network, release):
-        wholes.append(whole_name("tessera", release.name))
-    for full_object_name in wholes:
+        full_names.append(whole_name("tessera", release.name))
+    for full_object_name in full_names:
         yield "StatefulSet", full_object_name, STATEFUL_SET
         yield "Job", f"{full_object_name}-pre-install-hook", LABEL

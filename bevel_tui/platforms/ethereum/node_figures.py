@@ -1,6 +1,6 @@
-"""The state of a Besu node: its newest block, the age of that block, its peers, and what its clients have met. Pure.
+"""Parse a Besu node's metrics: its latest block and that block's age, its peers, and client request outcomes (no I/O).
 
-Besu drops a silent peer after about 30 seconds [hyperledger/besu: ethereum/p2p, WireKeepAlive.java].
+Besu drops an unresponsive peer after about 30 seconds [hyperledger/besu: ethereum/p2p, WireKeepAlive.java].
 """
 
 from __future__ import annotations
@@ -20,22 +20,23 @@ _TIME = "besu_blockchain_chain_head_timestamp"
 _WAITING = "besu_transaction_pool_number_of_transactions"
 _COMMITTED = "besu_blockchain_chain_head_transaction_count_counter_total"
 _IN_NEWEST_BLOCK = "besu_blockchain_chain_head_transaction_count"
-#: calls and errors of JSON-RPC [hyperledger/besu: TimedJsonRpcProcessor.java, TracedJsonRpcProcessor.java]
+#: JSON-RPC call and error counters [hyperledger/besu: TimedJsonRpcProcessor.java, TracedJsonRpcProcessor.java]
 _CALLS = "besu_rpc_request_time_count"
 _ERRORS = "besu_rpc_errors_count_total"
 _SEND = "eth_sendRawTransaction"
-#: the errors that no transaction causes [JsonRpcErrorConverter.java]
-_FAILURES_OF_THE_NODE = frozenset({"TX_POOL_DISABLED", "CHAIN_HEAD_WORLD_STATE_NOT_AVAILABLE"})
-#: Besu disables its transaction pool while it lacks more blocks [hyperledger/besu: Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
+#: errors that are caused by the node, not by the transaction [JsonRpcErrorConverter.java]
+_NODE_ERRORS = frozenset({"TX_POOL_DISABLED", "CHAIN_HEAD_WORLD_STATE_NOT_AVAILABLE"})
+#: Besu disables its transaction pool while it is more than this many blocks behind [hyperledger/besu:
+#: Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
 _IN_SYNC_TOLERANCE = 5
 _ROLES = ("validator", "member")
 
 
 def describe_metrics(network: Network) -> NodeMetrics | None:
-    """None for GoQuorum, whose metrics do not have the time of a block."""
+    """Describe how to read a node's metrics, or return None for GoQuorum, whose metrics have no block timestamp."""
     if not isinstance(network.platform, Besu):
         return None
-    # the proxy refuses a request without a token by itself, so this asks nothing of the node
+    # the proxy itself rejects requests without a token, so this probe never reaches the node
     proxies = [Program(CONTAINER, role, TOKEN_PORT, "/", CONTAINER, "rpc", is_for_clients=True) for role in _ROLES]
     return NodeMetrics(
         port=9545,
@@ -51,9 +52,16 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
 
 
 def _read_numbers(page: str, *names: str) -> dict[str, int]:
-    """Only the first layer of the pool has transactions that are ready for a block."""
+    """Return the values of the named metrics.
+
+    For the transaction pool, only the first layer counts, because only its transactions are ready for a block.
+    """
     samples = read_samples(page, *names)
-    return {one.name: one.value for one in samples if one.name != _WAITING or one.has_labels(layer="prioritized")}
+    return {
+        sample.name: sample.value
+        for sample in samples
+        if sample.name != _WAITING or sample.has_labels(layer="prioritized")
+    }
 
 
 def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
@@ -61,19 +69,22 @@ def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
     if _HEIGHT not in numbers or _TIME not in numbers:
         return []
     node = replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])
-    # the layer "sparse" has the transactions behind a nonce gap [hyperledger/besu: layered/SparseTransactions.java]
-    gapped = sum(one.value for one in read_samples(page, _WAITING) if one.has_labels(layer="sparse"))
+    # the "sparse" layer holds transactions that are stuck behind a nonce gap [hyperledger/besu:
+    # layered/SparseTransactions.java]
+    gapped = sum(sample.value for sample in read_samples(page, _WAITING) if sample.has_labels(layer="sparse"))
     return [replace(node, waiting=numbers.get(_WAITING), committed=numbers.get(_COMMITTED), gapped=gapped)]
 
 
 def _read_requests(page: str) -> list[RequestCounts]:
     samples = read_samples(page, _CALLS, _ERRORS)
-    calls = sum(one.value for one in samples if one.has_labels(methodName=_SEND))
-    errors = {one.labels.get("errorType", ""): one.value for one in samples if one.has_labels(rpcMethod=_SEND)}
+    calls = sum(sample.value for sample in samples if sample.has_labels(methodName=_SEND))
+    errors = {
+        sample.labels.get("errorType", ""): sample.value for sample in samples if sample.has_labels(rpcMethod=_SEND)
+    }
     numbers = _read_numbers(page, _WAITING, _COMMITTED, _IN_NEWEST_BLOCK)
-    # beside a block with transactions, the others only wait for the next one. A single one may offer too little
+    # if the latest block has transactions, the rest are just waiting their turn; a lone one may be underpriced
     is_suspect = numbers.get(_IN_NEWEST_BLOCK) == 0 and numbers.get(_WAITING, 0) > 1
     return [
-        count_outcomes("pool", max(calls - sum(errors.values()), 0), errors, _FAILURES_OF_THE_NODE),
+        count_outcomes("pool", max(calls - sum(errors.values()), 0), errors, _NODE_ERRORS),
         RequestCounts("block", passed=numbers.get(_COMMITTED, 0), waiting=numbers[_WAITING] if is_suspect else 0),
     ]

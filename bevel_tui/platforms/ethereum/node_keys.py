@@ -1,21 +1,23 @@
-"""Create the keys of a Besu or GoQuorum node, for charts that must find them."""
+"""Generate the keys of a Besu or GoQuorum node, for charts that expect them to exist already."""
 
 from __future__ import annotations
 
 import json
 import secrets
 
-#: The cost of deriving the keystore's key. It is small, because the same Secret contains the password.
+#: The scrypt cost for the keystore. It is low because the password is stored in the same Secret anyway.
 _SCRYPT_N = 4096
 
 
 def make_node_keys(password: str) -> dict[str, str]:
-    """Create the values in the format of quorum-genesis-tool: hexadecimal, with ``0x`` only for the account's values,
-    and without blanks."""
+    """Generate node and account keys in the format of quorum-genesis-tool.
+
+    The values are hexadecimal and contain no whitespace, and only the account's values have a ``0x`` prefix.
+    """
     from bevel_tui.platforms.ethereum.account_libraries import PrivateKey, create_keyfile_json
 
-    node = _private_key()
-    account = _private_key()
+    node = _generate_private_key()
+    account = _generate_private_key()
     public = PrivateKey(node).public_key
     address = PrivateKey(account).public_key.to_address()
     keystore = create_keyfile_json(account, password.encode(), kdf="scrypt", iterations=_SCRYPT_N)
@@ -30,8 +32,8 @@ def make_node_keys(password: str) -> dict[str, str]:
     }
 
 
-def _private_key() -> bytes:
-    """Create a secp256k1 private key. (One of 2**128 numbers is outside the curve's range and is replaced.)"""
+def _generate_private_key() -> bytes:
+    """Generate a secp256k1 private key, retrying in the rare case (1 in 2**128) that it is out of range."""
     from bevel_tui.platforms.ethereum.account_libraries import SECPK1_N
 
     while True:

@@ -1,4 +1,4 @@
-"""The versions of Besu and GoQuorum that can start with the choices of a preset. `versions.toml` has the limits."""
+"""Check whether a Besu or GoQuorum version supports a preset's settings, using the limits in `versions.toml`."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from bevel_tui.platforms.common.versions.version_facts import read_current, read
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 
-#: tags of Besu's image that follow its newest release
+#: Besu image tags that track the latest release
 NEWEST_TAGS = ("latest", "develop")
 
 
 def find_obstacle_of(network: Network) -> VersionLimit | None:
-    """The reason why Bevel's charts do not start the nodes of a Besu or GoQuorum network with its version, or None."""
+    """Return why Bevel's charts cannot run the network's version of Besu or GoQuorum, or None if they can."""
     platform = read_settings(network)
     tag = network.platform.read_version()
     return find_obstacle(
@@ -24,5 +24,8 @@ def find_obstacle_of(network: Network) -> VersionLimit | None:
 
 
 def find_refusal(network: Network) -> VersionLimit | None:
-    """Like `find_obstacle_of`. None if the network has charts of its own, which may start the version."""
+    """Return why the network's version must be refused, or None if it is allowed.
+
+    Unlike `find_obstacle_of`, this allows any version if the network uses custom charts, which may support it.
+    """
     return None if has_own_charts(network) else find_obstacle_of(network)

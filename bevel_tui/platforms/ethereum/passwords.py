@@ -1,7 +1,8 @@
-"""How the Jobs of a closed organization get the passwords for accounts and for Tessera's key.
+"""Pass the passwords for accounts and Tessera's key to the Jobs of a closed organization.
 
-The charts put a password value into a shell script without quotes, and store the password in the Secret with the key
-that it protects. So the value is shell text: it generates a password in the pod, or names a variable from a Secret.
+The charts insert the password value into a shell script unquoted, and store the password in the same Secret as the key
+it protects. The value can therefore be a shell expression, which either generates a password in the pod or refers to a
+variable that is set from a Secret.
 """
 
 from __future__ import annotations
@@ -20,37 +21,40 @@ SECRET = "bevel-account-password"  # noqa: S105 - a name, not a secret
 KEY = "password"
 VARIABLE = "ACCOUNT_PASSWORD"
 
-#: 128 random bits. The letter keeps quorum-genesis-tool from reading a number
+#: 128 random bits. The leading letter stops quorum-genesis-tool from parsing it as a number
 RANDOM = "p$(od -An -N16 -tx1 /dev/urandom | tr -dc 0-9a-f)"
 
 
-def _find_given(network: Network) -> SecretValue | None:
+def _find_preset_password(network: Network) -> SecretValue | None:
     return release_steps.unquoted_reference(read_settings(network).account_password)
 
 
 def choose_value(network: Network, organization: Organization) -> SecretValue | str | None:
-    """The charts' value for a password. None: their default, ``password``."""
-    given = _find_given(network)
+    """Return the chart value to use for a password, or None to keep the charts' default, ``password``."""
+    given = _find_preset_password(network)
     if not organization.is_closed:
         return given
     return RANDOM if given is None else f"${{{VARIABLE}}}"
 
 
 def plan_secrets(network: Network, organization: Organization) -> tuple[SecretStep, ...]:
-    """The Secret with the preset's password, if the organization needs it."""
-    given = _find_given(network)
+    """Return the step that stores the preset's password in a Secret, if the organization needs one."""
+    given = _find_preset_password(network)
     if given is None or not organization.is_closed:
         return ()
     step = release_steps.secret_step(network, organization, SECRET, ((KEY, given),))
     reason = (
-        "the keys of the running nodes stay encrypted with their former password. Restore that one; or, to give only new "
-        f"nodes this one, delete Secret {step.namespace}/{SECRET} and deploy again"
+        "the running nodes' keys are still encrypted with the previous password. Restore it or, to use the new password "
+        f"for new nodes only, delete Secret {step.namespace}/{SECRET} and deploy again"
     )
     return (replace(step, fixed_reason=reason),)
 
 
 def plan_keys(network: Network, organization: Organization, node: str, secret: str) -> KeysStep:
-    """The step that creates a node's keys before its release. The preset's password protects the account's key."""
+    """Return the step that creates a node's keys before its release is installed.
+
+    The account's key is encrypted with the preset's password.
+    """
     namespace = namespace_of(network, organization)
     return KeysStep(
         id=keys_id(organization.cluster, namespace, node),
@@ -58,11 +62,11 @@ def plan_keys(network: Network, organization: Organization, node: str, secret: s
         needs=(namespace_id(organization.cluster, namespace),),
         estimate=0.1,
         name=secret,
-        keys=f"{network.platform.type}-node",  # `KIND` of the platform's module `keys`
-        password=_find_given(network),
+        keys=f"{network.platform.type}-node",  # must match `KIND` in the platform's `keys` module
+        password=_find_preset_password(network),
     )
 
 
 def list_variables(network: Network, *containers: str) -> tuple[PasswordVariable, ...]:
-    """The variable with the preset's password for these containers, if the preset has one."""
-    return () if _find_given(network) is None else (PasswordVariable(VARIABLE, SECRET, KEY, containers),)
+    """Return the variable that passes the preset's password to `containers`, if the preset sets one."""
+    return () if _find_preset_password(network) is None else (PasswordVariable(VARIABLE, SECRET, KEY, containers),)

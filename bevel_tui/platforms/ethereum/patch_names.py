@@ -1,4 +1,4 @@
-"""Names of patches of the charts for Besu and GoQuorum. Releases store them, so they never change."""
+"""The names of the Besu and GoQuorum chart patches. They are stored in releases, so they must never change."""
 
 DROP_WS_MAPPING = "drop-ws-mapping"
 VOTE_METHOD = "vote-method"

@@ -1,8 +1,8 @@
-"""The common planner for Besu and GoQuorum.
+"""The base planner for Besu and GoQuorum.
 
-The founder creates the genesis, its validators and its members. After its last node has been added to the list of
-static nodes, the other organizations get copies of the genesis and this list, and add their members. The planners in
-`besu` and `quorum` extend this one with the differences between their charts.
+The founder creates the genesis and installs its validators and members. Once its last node is in the list of static
+nodes, the other organizations get copies of the genesis and that list, and install their own members. The planners in
+`besu` and `quorum` subclass this one to handle the differences between their charts.
 """
 
 from __future__ import annotations
@@ -47,19 +47,21 @@ from bevel_tui.records.network import Organization
 from bevel_tui.records.patches import Row, select_patches
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, Produced, ReleaseStep, Step, StepNeed
 
-#: patches of the hook that prepares a node
+#: patches that only affect a node's pre-install hook
 _HOOK_PATCHES = frozenset({PEERS_AT_ONCE, KEYS_ONCE})
 #: patches that version 0.1.0 did not have
 _LATER_PATCHES = _HOOK_PATCHES | {STOP_SIGNAL, TESSERA_TABLES, TESSERA_MODE, CERTIFICATE_NAMES}
-#: Tessera needs a minute of processor time to decrypt its key at every start. With the chart's limit of 0.25, it answers
-#: after more than four minutes.
+#: Tessera needs a minute of CPU time to decrypt its key on every start. With the chart's limit of 0.25 CPUs, it takes
+#: more than four minutes to respond.
 TESSERA_CPUS = 2
 
 
 @dataclass(frozen=True, slots=True)
 class FounderFile:
-    """A file that the other organizations get from the founder: `key` of ConfigMap `source` is copied to `file` in
-    their genesis chart."""
+    """A file that other organizations get from the founder.
+
+    The entry `key` of the ConfigMap `source` is copied to `file` in their genesis chart.
+    """
 
     what: str
     source: str
@@ -68,9 +70,9 @@ class FounderFile:
 
 
 class EthereumPlanner(NetworkPlanner):
-    """Plans one network. Its `name` is the prefix of its charts' names."""
+    """Base class for planning a Besu or GoQuorum network. `name` is the prefix of the platform's chart names."""
 
-    #: the program's name in texts for users
+    #: the client's name as shown to users
     title: ClassVar[str]
     node_rows: ClassVar[tuple[Row, ...]]
     genesis_rows: ClassVar[tuple[Row, ...]]
@@ -79,15 +81,15 @@ class EthereumPlanner(NetworkPlanner):
 
     @abstractmethod
     def genesis_products(self, organization: Organization, validators: int) -> tuple[Produced, ...]:
-        """The objects that the genesis Job writes."""
+        """Return the objects that the genesis Job creates."""
 
     @abstractmethod
     def own_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
-        """A node's values `image` and `node`, which differ between the platforms' charts."""
+        """Return a node's `image` and `node` values, which differ between the platforms' charts."""
 
     @abstractmethod
     def node_products(self, organization: Organization, node: str) -> tuple[Produced, ...]:
-        """The objects that a node's hook writes, without those of the Jobs for Tessera and TLS."""
+        """Return the objects that a node's hook creates, excluding those from the Tessera and TLS Jobs."""
 
     @property
     def handed(self) -> tuple[FounderFile, ...]:
@@ -99,33 +101,33 @@ class EthereumPlanner(NetworkPlanner):
 
     @property
     def in_genesis(self) -> Besu | Quorum:
-        """The settings with the rules that the chain began with."""
+        """The platform settings that the chain was created with."""
         return read_settings(self.network)
 
     def raw_genesis(self) -> dict[str, object]:
-        """``rawGenesisConfig.genesis`` of the founder's genesis."""
+        """Return the ``rawGenesisConfig.genesis`` values for the founder's genesis."""
         settings = self.in_genesis
         algorithm = {"consensus": settings.consensus, "blockperiodseconds": settings.block_period}
         return {"config": {"chainId": settings.chain_id, "algorithm": algorithm}}
 
     def before(self, organization: Organization, release: NamedRelease) -> tuple[Step, ...]:
-        """Steps that must end before a node's release, in addition to the previous release."""
+        """Return any extra steps that must finish before a node is installed, besides the previous release."""
         return ()
 
     def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
-        """The first release of a namespace with the platform's last changes before the pod policy."""
+        """Apply platform-specific changes to a genesis release. This runs just before the pod policy is applied."""
         return step
 
     def adapt_node(self, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
-        """A node's release with the platform's last changes before the pod policy."""
+        """Apply platform-specific changes to a node's release. This runs just before the pod policy is applied."""
         return step
 
     def earlier_genesis_patches(self) -> tuple[tuple[str, ...], ...]:
-        """The patches of the founder's genesis in earlier versions of bevel-tui, newest first."""
+        """Return the patch sets that earlier versions of bevel-tui applied to the founder's genesis, newest first."""
         return ()
 
     def list_traits(self, organization: Organization, release: NamedRelease) -> dict[str, bool]:
-        """The traits by which `node_rows` and `genesis_rows` choose the patches of a release."""
+        """Return the traits that select a release's patches from `node_rows` and `genesis_rows`."""
         access = choose_rpc_access(self.network, organization)
         return {
             table.CLOSED: organization.is_closed,
@@ -143,21 +145,21 @@ class EthereumPlanner(NetworkPlanner):
     # ------------------------------------------------------------ common values
 
     def suffix(self, organization: Organization) -> str:
-        """global.proxy.externalUrlSuffix: the domain behind a gateway, or else the cluster's own."""
+        """Return ``global.proxy.externalUrlSuffix``: the public domain behind a gateway, or else the cluster's domain."""
         domain = domain_of(self.network, organization)
         return domain if self.exposed and domain is not None else choose_service_suffix(self.network)
 
     def tls_release(self, organization: Organization) -> str | None:
-        """The only release of a namespace that can have tls.enabled, because its objects have fixed names.
+        """Return the one release in the namespace that sets ``tls.enabled``, since that subchart uses fixed names.
 
-        None without Vault, because the transaction manager gets certificates only from Vault.
+        Return None without Vault, because the transaction manager can only get certificates from Vault.
         """
         if self.network.vault is None:
             return None
         return next((release.name for release in list_managers(self.network, organization)), None)
 
     def holds_tls(self, organization: Organization, release: NamedRelease) -> bool:
-        """Whether this release creates the certificates of its namespace."""
+        """Return whether this release creates the certificates for its namespace."""
         return has_tessera(self.network, release) and release.name == self.tls_release(organization)
 
     # ------------------------------------------------------------ steps
@@ -177,7 +179,7 @@ class EthereumPlanner(NetworkPlanner):
         return [*planned, *monitoring.plan_steps(self.network, organization, planned, self.manifests)]
 
     def token_steps(self, organization: Organization) -> tuple[Step, ...]:
-        """The Secrets with the token and the certificate for JSON-RPC, if clients need a token."""
+        """Return the steps that create the JSON-RPC token and certificate, if clients need a token."""
         network = self.network
         if choose_rpc_access(network, organization) != "token":
             return ()
@@ -193,7 +195,7 @@ class EthereumPlanner(NetworkPlanner):
     def genesis(
         self, organization: Organization, release: NamedRelease, handoffs: tuple[HandoffStep, ...]
     ) -> ReleaseStep:
-        """The first release of a namespace. It creates the chain, or installs the founder's files."""
+        """Return the step for a namespace's genesis release, which creates the chain or installs the founder's files."""
         network = self.network
         password_secrets = () if handoffs else passwords.plan_secrets(network, organization)
         validators = ethereum_roles(network, organization).validators
@@ -218,12 +220,14 @@ class EthereumPlanner(NetworkPlanner):
         finished = self.finish_step(step)
         if handoffs:
             return finished
-        # The genesis Job has run already, so a patch of its script is no reason to run it again.
-        former = ((*patches, *release_steps.common_patches(network)) for patches in self.earlier_genesis_patches())
-        return replace(finished, earlier=tuple(EarlierForm(finished.values, patches) for patches in former))
+        # The genesis Job has already run, so a patch to its script is no reason to rerun it.
+        previous_patches = (
+            (*patches, *release_steps.common_patches(network)) for patches in self.earlier_genesis_patches()
+        )
+        return replace(finished, earlier=tuple(EarlierForm(finished.values, patches) for patches in previous_patches))
 
     def genesis_values(self, organization: Organization, *, is_copy: bool) -> dict[str, object]:
-        """The values of the first release. Only the founder's describe the chain."""
+        """Return the values of a genesis release. Only the founder's values include the chain's settings."""
         values: dict[str, object] = {
             "global": self.global_values(organization, first=True),
             # genesis, keys and chain data belong together, so all are deleted only with --purge-data
@@ -239,10 +243,10 @@ class EthereumPlanner(NetworkPlanner):
         return {**values, "rawGenesisConfig": {"genesis": self.raw_genesis(), "blockchain": blockchain}}
 
     def handoffs(self, target: Organization) -> tuple[HandoffStep, ...]:
-        """Copy the founder's files to another organization, after all nodes of the founder have been added to them.
+        """Return the handoffs that copy the founder's files to `target` once they list all the founder's nodes.
 
-        The copies are frozen. Hooks later change the ConfigMaps with these files, and an upgrade would undo their
-        changes.
+        The copies are frozen, because hooks later modify the ConfigMaps that hold these files, and an upgrade would
+        undo those changes.
         """
         network = self.network
         source = founder(self.network)
@@ -263,7 +267,10 @@ class EthereumPlanner(NetworkPlanner):
         )
 
     def node(self, organization: Organization, release: NamedRelease, needs: tuple[str, ...]) -> ReleaseStep:
-        """A validator or member. Those with Tessera one at a time: its hooks rewrite one ConfigMap without a lock."""
+        """Return the step that installs a validator or member.
+
+        Nodes with Tessera are installed one at a time, because their hooks rewrite the same ConfigMap without locking.
+        """
         network = self.network
         privacy = has_tessera(self.network, release)
         names = self.peer_names(organization, release)
@@ -289,12 +296,15 @@ class EthereumPlanner(NetworkPlanner):
         earlier = self.earlier_forms(step.values, finished)
         if not self.exposed:
             return replace(finished, earlier=earlier)
-        # This correction changes only routes. Older forms stay as they are, because their pods would restart.
-        impatient = EarlierForm(finished.values, finished.patches, "its routes end every request after 3 seconds")
-        return replace(finished, patches=(*finished.patches, ROUTE_TIMEOUT), earlier=(impatient, *earlier))
+        # This correction only changes routes. Older forms are left as they are, because upgrading would restart their
+        # pods.
+        with_short_timeout = EarlierForm(
+            finished.values, finished.patches, "its routes time out requests after 3 seconds"
+        )
+        return replace(finished, patches=(*finished.patches, ROUTE_TIMEOUT), earlier=(with_short_timeout, *earlier))
 
     def tessera_products(self, organization: Organization, release: NamedRelease) -> list[Produced]:
-        """The objects that the subcharts' Jobs write for a node."""
+        """Return the objects that the Jobs of the Tessera and TLS subcharts create for a node."""
         if not has_tessera(self.network, release):
             return []
         keys = self.locate(organization, "Secret", f"{full_name('tessera', release.name)}-keys")
@@ -308,14 +318,14 @@ class EthereumPlanner(NetworkPlanner):
         return products
 
     def earlier_forms(self, values: Mapping[str, Any], step: ReleaseStep) -> tuple[EarlierForm, ...]:
-        """The node's release as version 0.1.0 installed it with these `values`, without later patches."""
+        """Return the forms in which earlier versions of bevel-tui installed a node with `values`, before later patches."""
         reasons = []
         if values != step.values:
-            reasons.append(f"a large number reaches {self.title} with an exponent, which it refuses")
+            reasons.append(f"a large number is passed in scientific notation, which {self.title} rejects")
         if TESSERA_TABLES in step.patches:
             reasons.append("Tessera cannot store private transactions in the installed tables")
         patches = tuple(patch for patch in step.patches if patch not in _LATER_PATCHES)
-        # a hook that has run is no reason to change a node
+        # a change to a hook that has already run is no reason to upgrade a node
         without = tuple(patch for patch in step.patches if patch not in _HOOK_PATCHES)
         return (
             EarlierForm(step.values, without),
@@ -323,9 +333,10 @@ class EthereumPlanner(NetworkPlanner):
         )
 
     def peer_names(self, organization: Organization, release: NamedRelease) -> tuple[StepNeed, ...]:
-        """The names of the nodes that may enter the list of static peers before this one does.
+        """Return a DNS dependency on the hostnames of the nodes that may already be in the list of static peers.
 
-        Besu and GoQuorum resolve them once, when they start: a name without a record is a peer that is never dialled.
+        Besu and GoQuorum resolve these names only once at startup, so they never dial a peer whose DNS record was
+        missing.
         """
         if not self.exposed:
             return ()
@@ -340,10 +351,10 @@ class EthereumPlanner(NetworkPlanner):
     # ------------------------------------------------------------ values of a node
 
     def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
-        """All values of a node's release."""
+        """Return all chart values for a node's release."""
         network = self.network
         privacy = has_tessera(network, release)
-        provider = "ambassador" if self.exposed else "none"  # the charts' only switch for public addresses
+        provider = "ambassador" if self.exposed else "none"  # the only way to make the charts use public addresses
         proxy: dict[str, object] = {"provider": provider, "externalUrlSuffix": self.suffix(organization)}
         if self.exposed:
             proxy["p2p"] = self.find_port(organization, release.name)
@@ -362,8 +373,10 @@ class EthereumPlanner(NetworkPlanner):
         return shared_chart_values.with_images(network, values, *sub_charts)
 
     def tessera_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
-        """The transaction manager's values. Its TLS mode is STRICT only with Vault, and it uses the node's
-        StorageClass."""
+        """Return the values of the Tessera subchart.
+
+        Its TLS mode is only STRICT with Vault, and it uses the node's StorageClass.
+        """
         strict = self.network.vault is not None
         password = passwords.choose_value(self.network, organization)
         own_url = self.tessera_url(organization, release)
@@ -381,10 +394,11 @@ class EthereumPlanner(NetworkPlanner):
         }
 
     def known_tessera_urls(self) -> list[str]:
-        """The URLs of the transaction managers to which a new one connects: the network's first one, and the first one of
-        each organization that another program deployed.
+        """Return the URLs of the transaction managers that a new one should connect to.
 
-        Those by the charts' README name no peers. They get to know each other from a manager that names them all.
+        These are the first manager in the network, and the first manager of each organization that another tool
+        deployed. Managers that were deployed by following the charts' README have no peers configured, so they only
+        discover each other through a manager that lists them all.
         """
         urls: list[str] = []
         for organization in self.network.organizations:
@@ -394,7 +408,7 @@ class EthereumPlanner(NetworkPlanner):
         return urls
 
     def tessera_url(self, organization: Organization, release: NamedRelease) -> str:
-        """The URL with which other transaction managers connect to this one."""
+        """Return the URL at which other transaction managers reach this node's Tessera."""
         network = self.network
         scheme = "https" if network.vault is not None else "http"
         if self.exposed:
@@ -404,7 +418,7 @@ class EthereumPlanner(NetworkPlanner):
     # ------------------------------------------------------------ endpoints
 
     def endpoints(self, organization: Organization, release: NamedRelease) -> tuple[Endpoint, ...]:
-        """The endpoints of a node: JSON-RPC and WebSocket with their own hosts, and devp2p with its own port."""
+        """Return a node's endpoints: JSON-RPC and WebSocket on their own hosts, devp2p on its own port, and Tessera."""
         name = release.name
         suffix = self.suffix(organization)
         service = full_name(release.chart, release.name)
@@ -432,7 +446,10 @@ class EthereumPlanner(NetworkPlanner):
         return rpc, ws, p2p
 
     def tessera_endpoint(self, organization: Organization, release: str) -> Endpoint:
-        """All transaction managers of a namespace use the same certificate from its tls Job."""
+        """Return the endpoint of a node's Tessera.
+
+        All of them in a namespace share the certificate from its TLS Job.
+        """
         service = full_name("tessera", release)
         suffix = self.suffix(organization)
         port, published = (443, (f"{release}.{suffix}", 443)) if self.exposed else (9000, None)
@@ -447,7 +464,7 @@ class EthereumPlanner(NetworkPlanner):
 
 
 def _without_resources(values: Mapping[str, Any]) -> Mapping[str, Any]:
-    """The values of version 0.1.0, which kept the chart's limits for Tessera."""
+    """Return `values` as bevel-tui 0.1.0 set them, without overriding the chart's resource limits for Tessera."""
     subchart = values["tessera"]
     if "tessera" not in subchart:
         return values

@@ -1,7 +1,7 @@
-"""The questions of the probe pod for Ethereum nodes: the peers of closed nodes, and the keys of transaction managers. Pure.
+"""Checks that the probe pod runs on Ethereum nodes: the peers of closed nodes and the keys of transaction managers.
 
-A closed node tells its peers only on its port for administration. Its answer is judged like that of an open node, which
-this machine asks through the gateway.
+A closed node only reports its peers on its admin port. The response is evaluated like that of an open node, which this
+machine queries through the gateway. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -22,32 +22,32 @@ from bevel_tui.records.text.shell import kubectl, quoted
 
 __all__ = ["compare", "judge", "may_heal", "questions"]
 
-#: `rpc_proxy.js`, GET /peers
-_ANSWER = re.compile(r"own=(?P<own>\w+);peers=(?P<peers>[\w,]*)")
+#: the response of `rpc_proxy.js` to GET /peers
+_PEERS_RESPONSE = re.compile(r"own=(?P<own>\w+);peers=(?P<peers>[\w,]*)")
 
 
 def _list_closed_nodes(endpoints: Iterable[Endpoint]) -> list[tuple[Endpoint, str]]:
-    """The endpoints with a port for administration, and the host of that port."""
+    """Return each endpoint that has an admin port, together with that port's hostname."""
     return [(e, f"{e.administration.rpartition(':')[0]}.svc") for e in endpoints if e.administration]
 
 
 def _read_peers(report: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tuple[Endpoint, str, list[str]]]:
-    """Each node that has answered, its id, and the ids of its peers."""
+    """Yield (endpoint, node ID, peer IDs) for each closed node that responded."""
     for endpoint, host in _list_closed_nodes(endpoints):
         answers = () if report.probe_log is None else report.probe_log.answers(host, ADMINISTRATION_PORT)
-        match = next(filter(None, map(_ANSWER.fullmatch, answers)), None)
+        match = next(filter(None, map(_PEERS_RESPONSE.fullmatch, answers)), None)
         if match:
             yield endpoint, match["own"], [peer for peer in match["peers"].split(",") if peer]
 
 
 def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
-    """The requests of a pod in the endpoints' own cluster."""
+    """Return the requests that the probe pod should send to the endpoints in its own cluster."""
     about_peers = [HostQuestion(host, (("peers", ADMINISTRATION_PORT),)) for _, host in _list_closed_nodes(endpoints)]
     return [*about_peers, *tessera_peers_check.questions(endpoints)]
 
 
 def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
-    """Whether a manager is not ready, or a node is still dialling the other nodes of its cluster."""
+    """Return whether a retry may help, because Tessera is not ready or a node is still connecting to its local peers."""
     answers = list(_read_peers(report, endpoints))
     is_dialling = len(answers) > 1 and not all(is_majority(len(peers), len(answers) - 1) for *_, peers in answers)
     return is_dialling or tessera_peers_check.may_heal(report, endpoints, others)
@@ -59,14 +59,14 @@ def compare(
     only: str,
     here: Iterable[CheckResult] = (),
 ) -> list[CheckResult]:
-    """The missing peers of the closed nodes in cluster `only`, and the managers that do not know each other."""
+    """Check cluster `only` for closed nodes with missing peers and for transaction managers that are not connected."""
     reports = list(reports)
     here = list(here)
     answers = [
         answer
         for report in reports
         for endpoint, own_id, peers in _read_peers(report, endpoints.get(report.cluster, ()))
-        for answer in _restate_answer(report, endpoint, own_id, peers)
+        for answer in _convert_to_results(report, endpoint, own_id, peers)
     ]
     has_closed_nodes = any(answer.cluster == only for answer in answers)
     meshes = mesh([*here, *answers], only) if has_closed_nodes else []
@@ -76,8 +76,10 @@ def compare(
     ]
 
 
-def _restate_answer(report: PodReport, endpoint: Endpoint, own_id: str, peers: Sequence[str]) -> Iterator[CheckResult]:
-    """The results that an open node would give to this machine."""
+def _convert_to_results(
+    report: PodReport, endpoint: Endpoint, own_id: str, peers: Sequence[str]
+) -> Iterator[CheckResult]:
+    """Convert a closed node's response into the check results that querying an open node would have produced."""
     name, _, namespace = endpoint.service.partition(":")[0].partition(".")
     # the proxy's image has Node.js, but no curl
     options = f"{{method:'POST',body:JSON.stringify({PEERS_REQUEST})}}"

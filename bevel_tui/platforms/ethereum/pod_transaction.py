@@ -1,6 +1,6 @@
-"""The transaction of `transaction`, for networks whose gateways publish no JSON-RPC.
+"""Send the test transaction (see `transaction`) from a pod, for networks whose gateways do not expose JSON-RPC.
 
-This machine signs it. A pod sends it in one cluster, and a pod in each cluster waits for it there.
+The transaction is signed locally. A pod in one cluster sends it, and a pod in each cluster waits for it to arrive.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ ROLE = "ethereum-transaction"
 
 
 def _list_nodes(network: Network, pods: PodRunner) -> list[tuple[str, str, str]]:
-    """Cluster, namespace and address of this operator's nodes."""
+    """Return (cluster, namespace, address) for each of this operator's nodes."""
     nodes = []
     for organization in network.organizations:
         namespace = namespace_of(network, organization)
@@ -37,13 +37,13 @@ def _list_nodes(network: Network, pods: PodRunner) -> list[tuple[str, str, str]]
     return nodes
 
 
-async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResult:
-    """Send a transaction to the first node, and wait up to `patience` seconds for it at the last node of each cluster."""
+async def prove(network: Network, pods: PodRunner, timeout_seconds: float) -> CheckResult:
+    """Send a transaction to the first node, and wait up to `timeout_seconds` for it to reach each cluster's last node."""
     from eth_hash.auto import keccak
 
     nodes = _list_nodes(network, pods)
     if not nodes:
-        return nothing_sent(network, network.clusters[0].name, "none of your nodes is in a cluster that can be read")
+        return nothing_sent(network, network.clusters[0].name, "none of your nodes is in an accessible cluster")
     home, _, sender = nodes[0]
     readers = {cluster: (namespace, address) for cluster, namespace, address in nodes}
     raw = sign_new_transaction(read_settings(network).chain_id)
@@ -51,7 +51,7 @@ async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResu
 
     async def run_pod(cluster: str) -> PodAnswer:
         namespace, reader = readers[cluster]
-        environment = {"RAW": raw, "HASH": transaction, "READER": reader, "PATIENCE": f"{patience:.0f}"}
+        environment = {"RAW": raw, "HASH": transaction, "READER": reader, "PATIENCE": f"{timeout_seconds:.0f}"}
         return await pods.run(
             PodCommand(
                 cluster=cluster,
@@ -60,7 +60,7 @@ async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResu
                 image=network.probe_image,
                 script=read_script(__file__, "pod_transaction.sh"),
                 environment={**environment, "SENDER": sender if cluster == home else ""},
-                seconds=int(patience) + 30,
+                seconds=int(timeout_seconds) + 30,
             )
         )
 
@@ -70,22 +70,24 @@ async def prove(network: Network, pods: PodRunner, patience: float) -> CheckResu
     if problem:
         return report_pod_problem(network, home, problem)
     report = partial(CheckResult, id=TRANSACTION, cluster=home, target=sender, vantage=home)
-    refusal = _find_value(answers[home], "refused")
-    if refusal:
-        summary = f"a transaction was not accepted by {sender}: {refusal[:200]}"
+    rejection = _find_value(answers[home], "refused")
+    if rejection:
+        summary = f"{sender} did not accept a transaction: {rejection[:200]}"
         return report(status="failed", summary=summary, code="ledger-refused-transaction", remedy=REFUSED_REMEDY)
     answers |= {cluster: await run_pod(cluster) for cluster in readers if cluster != home}
     evidence = [f"transaction {transaction}"]
     for cluster, answer in answers.items():
         outcome = answer.refused or f"block {_find_value(answer, 'block')}"
         evidence.append(f"{cluster}: {readers[cluster][1]}: {outcome}")
-    return _judge_answers(partial(report, evidence=tuple(evidence)), home, answers, time.perf_counter() - started)
+    return _evaluate_pod_results(
+        partial(report, evidence=tuple(evidence)), home, answers, time.perf_counter() - started
+    )
 
 
-def _judge_answers(
+def _evaluate_pod_results(
     report: Callable[..., CheckResult], home: str, answers: Mapping[str, PodAnswer], took: float
 ) -> CheckResult:
-    """A cluster that has refused the pod does not count."""
+    """Report whether the transaction reached every cluster, ignoring clusters that rejected the pod."""
     blocks = {cluster: _find_value(answer, "block") for cluster, answer in answers.items() if not answer.refused}
     missing = [cluster for cluster, block in blocks.items() if block is None]
     if missing:
@@ -96,5 +98,5 @@ def _judge_answers(
 
 
 def _find_value(answer: PodAnswer, word: str) -> str | None:
-    """The rest of the script's line that begins with `word`."""
+    """Return the rest of the first output line that starts with `word`, or None if there is no such line."""
     return next((line.partition(" ")[2] for line in answer.lines if line.startswith(f"{word} ")), None)

@@ -1,6 +1,6 @@
-"""Test private transactions: one organization sends, another reads, and a third must not be able to read.
+"""Test private transactions: one organization sends one, a second must be able to read it, and a third must not.
 
-The payload is random. The transaction has a new account, whose key is not kept. GoQuorum and Besu have different
+The payload is random, and the transaction is signed with a throwaway account. GoQuorum and Besu use different RPC
 methods for the same steps.
 """
 
@@ -36,7 +36,7 @@ GAS = 100_000
 
 @dataclass(frozen=True, slots=True)
 class PrivacyMember:
-    """A node with a transaction manager, and the public key (base64) to which others send private transactions."""
+    """A node that has a transaction manager, with the base64 public key that private transactions are addressed to."""
 
     organization: str
     interface: NodeInterface
@@ -45,29 +45,35 @@ class PrivacyMember:
 
 @dataclass(frozen=True, slots=True)
 class PrivateTransaction:
-    """A private transaction: its hash on the chain, and the id of its payload at the transaction managers."""
+    """A private transaction's hash on the chain, and the ID under which the transaction managers store its payload."""
 
     transaction: str
     payload_id: str
 
 
 class Methods(ABC):
-    """The JSON-RPC methods of a platform for private transactions."""
+    """A platform's JSON-RPC methods for private transactions."""
 
     @abstractmethod
     async def send(self, sender: PrivacyMember, recipient: PrivacyMember, payload: bytes) -> PrivateTransaction:
-        """Send a payload from one node to another. Raises ProbeError."""
+        """Send a private payload from one node to another. Raise ProbeError if that fails."""
 
     @abstractmethod
     async def read(self, node: NodeInterface, sent: PrivateTransaction) -> bytes | None:
-        """The payload as a node reads it. None if it cannot. Raises ProbeError."""
+        """Return the payload as `node` sees it, or None if it has no access. Raise ProbeError if the request fails."""
 
 
 class QuorumMethods(Methods):
-    """GoQuorum (internal/ethapi/api.go). The node stores the payload first, and the transaction contains its hash."""
+    """Private transactions in GoQuorum (internal/ethapi/api.go).
+
+    The node stores the payload first, and the transaction only contains its hash.
+    """
 
     async def send(self, sender: PrivacyMember, recipient: PrivacyMember, payload: bytes) -> PrivateTransaction:
-        """The value of `v` is 37 or 38 and does not depend on the chain (core/types/quorum_signing.go)."""
+        """Store the payload and send a transaction with its hash.
+
+        The signature's `v` is 37 or 38 regardless of the chain ID (core/types/quorum_signing.go).
+        """
         account = Account()
         address = f"0x{account.address.hex()}"
         audience = {"privateFor": [recipient.key]}
@@ -90,16 +96,19 @@ class QuorumMethods(Methods):
         return PrivateTransaction(str(await call_node(node, "eth_sendRawPrivateTransaction", raw, audience)), digest)
 
     async def read(self, node: NodeInterface, sent: PrivateTransaction) -> bytes | None:
-        """Other nodes answer with an empty payload."""
+        """Return the payload, or None if the node is not a participant and so returns an empty one."""
         return _parse_bytes(await call_node(node, "eth_getQuorumPayload", sent.payload_id))
 
 
 class BesuMethods(Methods):
-    """Besu (ethereum/core, PrivateTransaction.java). The node sends the payload to the transaction managers, and a
-    public transaction with the payload's id to the chain."""
+    """Private transactions in Besu (ethereum/core, PrivateTransaction.java).
+
+    The node sends the payload to the transaction managers, and puts a public transaction with the payload's ID on the
+    chain.
+    """
 
     async def send(self, sender: PrivacyMember, recipient: PrivacyMember, payload: bytes) -> PrivateTransaction:
-        """The signature includes the keys of the participants."""
+        """Send a private transaction whose signature also covers the participants' keys."""
         account = Account()
         node = sender.interface
         chain_id = int(str(await call_node(node, "eth_chainId")), 16)
@@ -111,7 +120,7 @@ class BesuMethods(Methods):
         return PrivateTransaction(marker, marker)
 
     async def read(self, node: NodeInterface, sent: PrivateTransaction) -> bytes | None:
-        """Other nodes do not find the transaction."""
+        """Return the payload, or None if the node is not a participant and so cannot find the transaction."""
         transaction = await call_node(node, "priv_getPrivateTransaction", sent.payload_id)
         return _parse_bytes(transaction.get("input")) if isinstance(transaction, dict) else None
 
@@ -125,7 +134,7 @@ def _parse_bytes(value: object) -> bytes | None:
 def find_members(
     nodes: Sequence[ReachedNode], reports: Iterable[PodReport], endpoints: Mapping[str, Sequence[Endpoint]]
 ) -> list[PrivacyMember]:
-    """The nodes that answer from here and whose transaction managers told a pod their keys."""
+    """Return the nodes that are reachable from this machine and whose transaction managers have reported their keys."""
     keys = {
         name_node(manager.endpoint): min(manager.keys, default="")
         for report in reports
@@ -139,8 +148,10 @@ def find_members(
 
 
 def choose_parties(known: Sequence[PrivacyMember]) -> tuple[PrivacyMember, PrivacyMember, PrivacyMember | None] | None:
-    """The sender, a recipient of another organization, if possible in another cluster, and a node of a third
-    organization. None if only one organization has a node."""
+    """Choose a sender, a recipient and, if possible, a third party, all from different organizations.
+
+    A recipient in another cluster is preferred. Return None if fewer than two organizations have a node.
+    """
     candidates = [member for member in known if member.organization != known[0].organization]
     if not candidates:
         return None
@@ -154,20 +165,22 @@ async def prove(
     nodes: Sequence[ReachedNode],
     reports: Sequence[PodReport],
     endpoints: Mapping[str, Sequence[Endpoint]],
-    patience: float,
+    timeout_seconds: float,
 ) -> CheckResult | None:
-    """Send a private transaction between two organizations, and wait up to `patience` seconds for it. The result is
-    `skipped` if none can be sent, and None for a network without transaction managers."""
+    """Send a private transaction between two organizations, and wait up to `timeout_seconds` for it to arrive.
+
+    The result is `skipped` if no transaction can be sent. Return None if the network has no transaction managers.
+    """
     if read_settings(network).transaction_manager == "none":
         return None
     parties = choose_parties(find_members(nodes, reports, endpoints))
     if parties is not None:
         methods = BesuMethods() if network.platform.type == "besu" else QuorumMethods()
-        return await prove_between(methods, *parties, patience)
-    reason = "fewer than two organizations have a member whose node is reachable from this machine"
+        return await prove_between(methods, *parties, timeout_seconds)
+    reason = "fewer than two organizations have a member node that is reachable from this machine"
     if not any(managers(report, endpoints.get(report.cluster, ())) for report in reports):
-        unasked = [report.skipped for report in reports if report.skipped]
-        reason = unasked[0] if unasked else "no pod could read the transaction managers' keys"
+        skip_reasons = [report.skipped for report in reports if report.skipped]
+        reason = skip_reasons[0] if skip_reasons else "no pod could read the transaction managers' keys"
     return CheckResult(
         id=PRIVATE_TRANSACTION,
         cluster=min(endpoints, default=network.clusters[0].name),
@@ -178,10 +191,16 @@ async def prove(
 
 
 async def prove_between(
-    methods: Methods, sender: PrivacyMember, recipient: PrivacyMember, third: PrivacyMember | None, patience: float
+    methods: Methods,
+    sender: PrivacyMember,
+    recipient: PrivacyMember,
+    third: PrivacyMember | None,
+    timeout_seconds: float,
 ) -> CheckResult:
-    """Send a private transaction, and wait up to `patience` seconds until sender and recipient read it. Then try to
-    read it at the third node."""
+    """Check that `sender` and `recipient` can read a new private transaction, and that `third` cannot.
+
+    Wait up to `timeout_seconds` for the transaction to arrive.
+    """
     report = partial(CheckResult, id=PRIVATE_TRANSACTION, cluster=sender.interface.cluster, target=sender.interface.url)
     payload = secrets.token_bytes(32)
     subject = f"a private transaction from {sender.organization} to {recipient.organization}"
@@ -191,13 +210,13 @@ async def prove_between(
     except ProbeError as error:
         return report(
             status="failed",
-            summary=f"{subject} was not accepted: {_explain_refusal(sender, recipient, error.words)}",
+            summary=f"{subject} was not accepted: {_explain_rejection(sender, recipient, error.words)}",
             code="ledger-refused-private",
             evidence=error.evidence,
             remedy="Check whether the transaction managers are responding and are connected to each other (ledger-managers). "
             "Then read the log of the sender's manager.",
         )
-    deadline = started + patience
+    deadline = started + timeout_seconds
     parties = (sender, recipient)
     blocks = await gather_or_stop(*(_await_payload(methods, p.interface, sent, payload, deadline) for p in parties))
     took = time.perf_counter() - started
@@ -219,13 +238,13 @@ async def prove_between(
     if third is None:
         return report(status="ok", summary=summary, evidence=tuple(evidence))
     await block_of(third.interface, sent.transaction, deadline)
-    with contextlib.suppress(ProbeError):  # some versions answer with an error instead of an empty payload
+    with contextlib.suppress(ProbeError):  # some versions return an error instead of an empty payload
         if await methods.read(third.interface, sent) == payload:
             return report(
                 status="failed",
                 summary=f"{subject} can be read by {third.organization}",
                 code="ledger-leaked-private",
-                evidence=(*evidence, f"{third.organization}: {third.interface.url}: the payload"),
+                evidence=(*evidence, f"{third.organization}: {third.interface.url}: has the payload"),
                 remedy=f"Check whether {third.organization} has its own transaction manager, and whether alwaysSendTo is set "
                 f"in any manager's configuration. Do not send confidential data until this is resolved.",
             )
@@ -233,11 +252,13 @@ async def prove_between(
     return report(status="ok", summary=f"{summary}, and {third.organization} cannot read it", evidence=tuple(evidence))
 
 
-def _explain_refusal(sender: PrivacyMember, recipient: PrivacyMember, message: str) -> str:
-    """The cause of a node's error message, from answers of GoQuorum 24.4.1 and Besu 23.10.2. Besu does not tell which
-    of the managers is silent."""
+def _explain_rejection(sender: PrivacyMember, recipient: PrivacyMember, message: str) -> str:
+    """Translate a node's error message into its cause, based on the messages of GoQuorum 24.4.1 and Besu 23.10.2.
+
+    Besu does not report which of the two managers is not responding.
+    """
     if "Recipient not found" in message:
-        return f"the transaction manager of {sender.organization} is not connected to that of {recipient.organization}"
+        return f"the transaction managers of {sender.organization} and {recipient.organization} are not connected"
     if "410 status" in message:
         return f"the transaction manager of {recipient.organization} is not responding"
     if "Error communicating with enclave" in message:
@@ -250,7 +271,7 @@ def _explain_refusal(sender: PrivacyMember, recipient: PrivacyMember, message: s
 async def _await_payload(
     methods: Methods, node: NodeInterface, sent: PrivateTransaction, payload: bytes, deadline: float
 ) -> int | None:
-    """The number of the block with the transaction, when the node can read the payload. None after the deadline."""
+    """Wait until the node can read the payload, and return the transaction's block number, or None on timeout."""
     block = await block_of(node, sent.transaction, deadline)
     while block is not None:
         with contextlib.suppress(ProbeError):

@@ -1,7 +1,8 @@
-"""Requests for Ethereum nodes (Besu, GoQuorum): JSON-RPC, WebSocket, peers and new blocks.
+"""Probes for Besu and GoQuorum nodes: JSON-RPC, WebSocket, peers and new blocks.
 
-`mesh` finds the missing peers of each node by comparing the answers of all clusters. Nodes report their ids and peers
-with `admin_nodeInfo` and `admin_peers`, which open nodes answer through the gateway. `pod_checks` asks closed nodes.
+`mesh` finds each node's missing peers by comparing the responses from all clusters. Nodes report their IDs and peers
+through `admin_nodeInfo` and `admin_peers`. Open nodes serve these through the gateway, while closed nodes are queried
+by `pod_checks`.
 """
 
 from __future__ import annotations
@@ -28,17 +29,19 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 
 MESH = "ledger-mesh"
-#: facts of `protocol` and `ledger-peers`: a node's own id, and those of its peers (`node_id`)
+#: fact keys in the `protocol` and `ledger-peers` results: a node's own ID and its peers' IDs (see `node_id`)
 NODE = "node"
 PEERS = "peers"
-#: the most peers of a Besu node (besu-node, p2p.maxPeers); GoQuorum allows 50
+#: the maximum number of peers of a Besu node (besu-node, p2p.maxPeers); GoQuorum allows 50
 MAX_PEERS = 25
 PEERS_REQUEST = '{"jsonrpc":"2.0","id":1,"method":"admin_peers","params":[]}'
 
 
 def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
-    """One warning for each node of a cluster without connections to others, or else one result for all of them. Empty
-    if fewer than two nodes report their id, or if no node of this cluster reports its peers."""
+    """Return a warning for each node in `cluster` that is missing peers, or a single OK result if there is none.
+
+    Return an empty list if fewer than two nodes report their ID, or if no node in this cluster reports its peers.
+    """
     graph = _PeerGraph(list(results))
     own_nodes = [node for node in graph.nodes if node.cluster == cluster and graph.list_reported(node) is not None]
     others = len(graph.nodes) - 1
@@ -47,15 +50,17 @@ def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     problems = [problem for node in own_nodes if (problem := _report_missing_peers(node, graph))]
     if problems:
         return problems
-    share = "all" if all(map(graph.is_connected_to_all, own_nodes)) else "most of the"
-    summary = f"every node that reports its peers is connected to {share} {others} others"
+    if all(map(graph.is_connected_to_all, own_nodes)):
+        summary = f"every node that reports its peers is connected to all {others} others"
+    else:
+        summary = f"every node that reports its peers is connected to most of the {others} others"
     evidence = tuple(f"{node.target}: {len(graph.list_reported(node) or ())} peers" for node in own_nodes)
     target = f"the nodes of {cluster}"
     return [CheckResult(id=MESH, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)]
 
 
 class _PeerGraph:
-    """The connections between the `nodes` that report their id."""
+    """The peer connections between the nodes that report their ID."""
 
     def __init__(self, results: Sequence[CheckResult]) -> None:
         self.nodes = [answer for answer in list_node_answers(results) if NODE in answer.facts]
@@ -65,21 +70,25 @@ class _PeerGraph:
             if (result.id, result.vantage) == ("ledger-peers", "here") and PEERS in result.facts
         }
         self._peers = {node.facts[NODE]: set(self.list_reported(node) or ()) for node in self.nodes}
-        # The nodes are asked at different times, so only one side may have reported a new connection.
+        # The nodes are queried at different times, so a new connection may have been reported by only one side.
         for own_id, peer_ids in self._peers.items():
             for peer_id in peer_ids & self._peers.keys():
                 self._peers[peer_id].add(own_id)
 
     def list_reported(self, node: CheckResult) -> list[str] | None:
-        """None if the node does not tell its peers."""
+        """Return the peer IDs that a node reported, or None if it did not report its peers."""
         return self._reported.get((node.cluster, node.target))
 
     def is_connected_to_all(self, node: CheckResult) -> bool:
         return self._peers[node.facts[NODE]] >= self._peers.keys() - {node.facts[NODE]}
 
-    def list_missed(self, node: CheckResult) -> list[CheckResult]:
-        """The members of different organizations do not know each other's addresses. So a peer counts as missing only if none
-        of the node's peers is connected to it, provided that the node is connected to most of the others, or to all such nodes."""
+    def list_missing_peers(self, node: CheckResult) -> list[CheckResult]:
+        """Return the nodes that `node` should be connected to but is not.
+
+        Members of different organizations do not know each other's addresses, so an indirect connection through one
+        peer is enough, provided that `node` is a hub or is connected to all hubs. A hub is a node that is connected to
+        most of the others.
+        """
         if len(self.list_reported(node) or ()) >= MAX_PEERS:
             return []
         own_id = node.facts[NODE]
@@ -96,12 +105,12 @@ class _PeerGraph:
 
 
 def is_majority(count: int, others: int) -> bool:
-    """Whether `count` peers are more than half of the `others`, or of the most peers that a node can have."""
+    """Return whether `count` is more than half of `others`, or more than half of `MAX_PEERS`."""
     return 2 * count > min(others, MAX_PEERS)
 
 
 def _report_missing_peers(node: CheckResult, graph: _PeerGraph) -> CheckResult | None:
-    names = [f"{missed.target} ({missed.cluster})" for missed in graph.list_missed(node)]
+    names = [f"{missed.target} ({missed.cluster})" for missed in graph.list_missing_peers(node)]
     others = len(graph.nodes) - 1
     if not names:
         return None
@@ -121,23 +130,23 @@ def _report_missing_peers(node: CheckResult, graph: _PeerGraph) -> CheckResult |
     )
 
 
-#: seconds that a node's clock may be ahead of this machine's
-CLOCKS_DIFFER = 5.0
-#: with this block period in seconds or a longer one, the newest block's age is sufficient, without waiting for
-#: another block
-SELDOM = 30.0
-#: a chain that stopped with at most this number of blocks has never worked
-YOUNG = 5
+#: how many seconds a node's clock may be ahead of this machine's
+MAX_CLOCK_SKEW = 5.0
+#: if the block period is at least this many seconds, check the latest block's age instead of waiting for a new one
+LONG_PERIOD_SECONDS = 30.0
+#: a chain that stopped with this many blocks or fewer has never really worked
+YOUNG_CHAIN_BLOCKS = 5
 _JSON = {"Content-Type": "application/json"}
-#: bytes of a client's request with a transaction. A limit or a link that drops large packets lets small reads pass
+#: the size in bytes of a request that carries a transaction. Small reads would not reveal a size limit or a link that
+#: drops large packets
 TRANSACTION_SIZE = 4096
-#: the newest blocks whose hashes a node reports. It also reports older ones whose number is a multiple of one of the steps
+#: how many of the latest blocks to request hashes for. Older blocks at multiples of `_STEPS` are requested too
 _NEWEST = 8
 _STEPS = (16, 64, 256)
 
 
 class _RpcNode(NamedTuple):
-    """The way to a node. Its requests raise ProbeError."""
+    """The connection details of a node. Its request methods raise ProbeError on failure."""
 
     target: Target
     trust: Trust | None
@@ -151,21 +160,24 @@ class _RpcNode(NamedTuple):
             raise ProbeError("answer", f"{method} returned {quantity!r}, which is not a number") from None
 
     async def request_optional(self, method: str, *params: object) -> object:
-        """None if the request fails. A node without such an interface can be healthy."""
+        """Call an optional method and return None if it fails, because a node without that API can still be healthy."""
         with contextlib.suppress(ProbeError):
             return await call(*self, method, {}, params)
         return None
 
 
 async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
-    """Request `eth_chainId`, `eth_blockNumber` in the size of a transaction, and the blocks that the node reports."""
+    """Probe a node's JSON-RPC API for its chain ID, its height and the hashes of recent blocks.
+
+    The `eth_blockNumber` request is padded to the size of a transaction.
+    """
     node = _RpcNode(target, trust, over_tls)
     phases: dict[str, float] = {}
     chain = await node.request_number("eth_chainId", phases)
     try:
         block = await node.request_number("eth_blockNumber", phases, TRANSACTION_SIZE)
     except ProbeError as error:
-        error.words += f" (the request had {TRANSACTION_SIZE} bytes, like a transaction; a small one has passed)"
+        error.words += f" (for a transaction-sized request of {TRANSACTION_SIZE} bytes; a small one succeeded)"
         raise
     facts = {"chain-id": str(chain), "block": str(block)}
     evidence = [*target.route, f"eth_chainId {chain}", f"eth_blockNumber {block}"]
@@ -182,10 +194,10 @@ async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> Pr
 
 
 def list_recent_numbers(newest: int) -> list[int]:
-    """The numbers of the blocks whose hashes a node reports, newest first.
+    """Return the numbers of the blocks whose hashes are compared between nodes, newest first.
 
-    Nodes answer at different times, but two that are in step have one of these in common. Block 1 tells a second chain from a
-    late node.
+    Nodes respond at different times, but any two that are in sync share at least one of these numbers. Block 1
+    distinguishes a separate chain from a node that is merely behind.
     """
     numbers = {newest - i for i in range(_NEWEST)} | {min(newest, 1)}
     numbers |= {newest - newest % step - back for step in _STEPS for back in (0, step)}
@@ -193,8 +205,8 @@ def list_recent_numbers(newest: int) -> list[int]:
 
 
 async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
-    """Request several blocks at once, for the facts that `ledger_comparison` compares."""
-    # after a slow request, the age of block `newest` would look like a standstill
+    """Fetch recent blocks in one batch, and return the facts that `ledger_comparison` compares."""
+    # also request "latest": after a slow request, the age of block `newest` would make the chain look stalled
     tags = enumerate([*map(hex, list_recent_numbers(newest)), "latest"])
     requests = [
         {"jsonrpc": "2.0", "id": i, "method": "eth_getBlockByNumber", "params": [tag, False]} for i, tag in tags
@@ -209,14 +221,17 @@ async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
     age = current_time - max(times)
     hashes = {number: block["hash"][2:18] for number, block in blocks.items()}
     interval = max((late - early for early, late in pairwise(times)), default=0)
-    # a chain that keeps its pace needs neither this request nor its libraries
+    # skip this request and its slow imports as long as the chain is on schedule
     is_unlisted = age > interval + LATENESS and await _is_unlisted(node, blocks[max(blocks)].get("extraData", ""))
     reading = replace(UNNAMED, hashes=hashes, block_age=age, longest_interval=interval, is_unlisted=is_unlisted)
     return write_chain_facts(reading)
 
 
 async def _is_unlisted(node: _RpcNode, extra_data: str) -> bool:
-    """Whether a header of QBFT or IBFT 2.0 lacks the key with which a Besu node runs. False if either does not tell."""
+    """Return whether a Besu node's key is missing from the validators in a QBFT or IBFT 2.0 header.
+
+    Return False if either the key or the validators are unknown.
+    """
     from eth_hash.auto import keccak
 
     try:
@@ -230,9 +245,9 @@ async def _is_unlisted(node: _RpcNode, extra_data: str) -> bool:
 
 
 async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: int, enough: int = 0) -> ProbeResult:
-    """Request `net_peerCount`, the number of the node's peers. `others` is the number of other nodes in the network.
+    """Check a node's peer count with `net_peerCount`. `others` is the number of other nodes in the network.
 
-    With `enough`, that many peers cause no warning, even if they are not most of the others.
+    If `enough` is given, that many peers cause no warning, even if they are not a majority of the others.
     """
     node = _RpcNode(target, trust, over_tls)
     phases: dict[str, float] = {}
@@ -251,10 +266,9 @@ async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: 
 
 
 def node_id(answer: object) -> str | None:
-    """The first 16 digits of the public key in an answer to `admin_nodeInfo` or in an entry of `admin_peers`.
+    """Return the first 16 hex digits of the public key in an `admin_nodeInfo` response or an `admin_peers` entry.
 
-    They are in the enode (a node of Besu or geth, peers of geth), or the entry's id is the key itself (peers of
-    Besu).
+    The key is usually in the enode URL, but Besu's peer entries have it as their ``id``.
     """
     if not isinstance(answer, dict):
         return None
@@ -265,12 +279,11 @@ def node_id(answer: object) -> str | None:
 
 
 async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: float, pause: float) -> ProbeResult:
-    """Check that the chain creates blocks: every `period` seconds while it is idle, and at the latest after `pause`
-    seconds.
+    """Check that the chain is creating blocks, by polling `eth_blockNumber` until it increases.
 
-    The check repeats `eth_blockNumber` until the number increases. If blocks are too rare to wait for one, a newest
-    block that is younger than `pause` is sufficient. For a chain with more than `YOUNG` blocks, one that is younger
-    than `period` is sufficient.
+    An idle chain should create a block every `period` seconds, and after `pause` seconds at the latest. If blocks are
+    too infrequent to wait for, it is enough that the latest one is no older than `pause`. For a chain with more than
+    `YOUNG_CHAIN_BLOCKS` blocks, it is enough that the latest one is no older than `period`.
     """
     node = _RpcNode(target, trust, over_tls)
     phases: dict[str, float] = {}
@@ -280,11 +293,11 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
     if age is not None and _is_recent_enough(first, age, period, pause):
         summary = f"blocks are being created: the latest block ({first}) is {max(age, 0.0):.0f} s old"
         return ProbeResult(summary, (*target.route, f"eth_blockNumber {first}", times), phases)
-    patience = max(min(2 * period, SELDOM), _find_remaining_pause(first, age, pause)) + 1
+    timeout_seconds = max(min(2 * period, LONG_PERIOD_SECONDS), _find_remaining_pause(first, age, pause)) + 1
     started = time.perf_counter()
     block = first
-    while block <= first and (waited := time.perf_counter() - started) < patience:
-        await asyncio.sleep(min(max(period / 10, 0.1), 1.0, patience - waited))
+    while block <= first and (waited := time.perf_counter() - started) < timeout_seconds:
+        await asyncio.sleep(min(max(period / 10, 0.1), 1.0, timeout_seconds - waited))
         block = await node.request_number("eth_blockNumber", {})
     took = time.perf_counter() - started
     evidence = (*target.route, f"eth_blockNumber {first}, after {took:.1f} s {block}", times)
@@ -295,20 +308,20 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
 
 
 def _is_recent_enough(block: int, age: float, period: float, pause: float) -> bool:
-    if block == 0 or not -CLOCKS_DIFFER <= age <= pause:
+    if block == 0 or not -MAX_CLOCK_SKEW <= age <= pause:
         return False
-    return period >= SELDOM or (block > YOUNG and age <= period)
+    return period >= LONG_PERIOD_SECONDS or (block > YOUNG_CHAIN_BLOCKS and age <= period)
 
 
 def _find_remaining_pause(block: int, age: float | None, pause: float) -> float:
-    """The seconds within which the next block is due. The time of the genesis says nothing."""
+    """Return the number of seconds until the next block is due. The genesis block's timestamp is meaningless here."""
     if age is None:
         return pause
-    return pause - age if block > 0 and age >= -CLOCKS_DIFFER else 0.0
+    return pause - age if block > 0 and age >= -MAX_CLOCK_SKEW else 0.0
 
 
 async def _request_block_age(node: _RpcNode) -> float | None:
-    """The newest block's age in seconds, by this machine's clock. None if the node does not report it."""
+    """Return the latest block's age in seconds by this machine's clock, or None if the node does not report it."""
     newest = await node.request_optional("eth_getBlockByNumber", "latest", False)
     with contextlib.suppress(ValueError):
         if isinstance(newest, dict) and "timestamp" in newest:
@@ -317,7 +330,7 @@ async def _request_block_age(node: _RpcNode) -> float | None:
 
 
 async def websocket(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
-    """Request the upgrade to WebSocket (RFC 6455). Only status 101 is required."""
+    """Check that a node accepts a WebSocket upgrade (RFC 6455). Only the status code 101 is verified."""
     phases: dict[str, float] = {}
     key = base64.b64encode(secrets.token_bytes(16)).decode()
     headers = {
@@ -343,7 +356,10 @@ async def call(
     params: Sequence[object] = (),
     size: int = 0,
 ) -> object:
-    """The result of a JSON-RPC method. Blanks fill the request up to `size` bytes. Raises ProbeError with the node's message."""
+    """Call a JSON-RPC method and return its result. The request is padded with spaces to `size` bytes.
+
+    Raise ProbeError with the node's error message if the call fails.
+    """
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}).encode().rjust(size)
     response = await http(target, trust, over_tls, phases, method="POST", headers=_JSON, body=body)
     must_be_served(response, target, phases)
@@ -354,7 +370,7 @@ async def call(
     problem = str(error.get("message")) if isinstance(error, dict) else f"HTTP {response.status}, no JSON-RPC result"
     message = {
         401: "the node requires a valid token (HTTP 401)",
-        403: f"the node rejects the host name {target.host} (HTTP 403)",
+        403: f"the node rejects the hostname {target.host} (HTTP 403)",
     }.get(response.status, f"{method}: {problem}")
     evidence = quote_response(response, target)
     raise ProbeError("answer", message, evidence=evidence, phases=phases, is_host_rejected=response.status == 403)

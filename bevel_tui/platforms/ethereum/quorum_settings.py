@@ -1,4 +1,4 @@
-"""The preset's settings for a GoQuorum network and its organizations."""
+"""Preset settings for a GoQuorum network and its organizations."""
 
 from __future__ import annotations
 

@@ -1,13 +1,14 @@
-"""The JSON-RPC interfaces of a closed node, and the parts of its pod and routes that provide them.
+"""The JSON-RPC interfaces of a closed node, and the container, volumes and routes that provide them.
 
-The node itself refuses administration on the ports to which routes lead, so no filter has to understand requests. Besu
-and GoQuorum have one list of APIs for HTTP and one for WebSocket, and both ports are published. Only their Unix socket
-can have another list. The container `rpc_proxy.js` serves that socket on a port without a route.
+The node itself rejects admin methods on the ports that have routes, so no filter needs to parse requests. Besu and
+GoQuorum have one list of enabled APIs for HTTP and one for WebSocket, and both ports are exposed. Only the Unix socket
+can have a different list, so the proxy container (`rpc_proxy.js`) serves that socket on a port that has no route.
 
-The same container checks tokens. Emissary could only compare one that stands in a Mapping, and GoQuorum needs a plugin
-for it. The container runs in the image of the charts' hooks, so a cluster needs no further image.
+The same container checks tokens, because Emissary could only compare against a token written into a Mapping, and
+GoQuorum would need a plugin. It runs in the same image as the charts' hooks, so clusters do not need an additional
+image.
 
-Patches and placeholder charts both take their objects from here.
+Both the patches and the placeholder charts build their objects from this module.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ WS_PORT = 8546
 ADMINISTRATION_PORT = 8548
 TOKEN_PORT = 8549
 
-#: names of patches
+#: patch names
 RPC_PROXY = "ethereum-rpc-proxy"
 TOKEN_PROXY = "ethereum-token-proxy"  # noqa: S105 - a name
 NO_RPC_ROUTES = "ethereum-no-rpc-routes"
@@ -36,31 +37,35 @@ TOKEN_SECRET = "bevel-rpc-token"  # noqa: S105 - a name, not a secret
 TOKEN_KEY = "token"  # noqa: S105 - a name, not a secret
 TLS_SECRET = "bevel-rpc-tls"  # noqa: S105 - a name
 
-#: The APIs that only read and send. Those of the consensus protocols are missing, because they also cast votes.
+#: The APIs that only read data and send transactions. The consensus APIs are excluded, because they can also cast
+#: votes.
 BESU_PUBLIC_APIS = ("ETH", "NET", "WEB3", "TXPOOL", "TRACE", "EEA", "PRIV")
 QUORUM_PUBLIC_APIS = ("eth", "net", "web3", "txpool")
-#: GoQuorum serves all APIs on its socket without being told
+#: only Besu needs this list; GoQuorum serves all APIs on its socket by default
 BESU_ALL_APIS = (*BESU_PUBLIC_APIS, "ADMIN", "DEBUG", "PERM", "QBFT", "IBFT", "CLIQUE")
-#: the APIs of either program that change a node, its accounts or the validators
+#: the APIs of either client that can change a node, its accounts or the validators
 ADMINISTRATION_APIS = frozenset(
     {"admin", "debug", "miner", "personal", "perm", "plugins", "qbft", "ibft", "istanbul", "clique", "raft"}
 )
 
 
 def read_apis(settings: str, port: int) -> frozenset[str] | None:
-    """The APIs, in lower case, that Besu's config.toml or geth's command enables on a port. None if it names none."""
+    """Return the lowercase names of the APIs that Besu's config.toml or geth's command line enables on a port.
+
+    Return None if `settings` does not list any.
+    """
     interface = "ws" if port == WS_PORT else "http"
     match = re.search(rf"(?:^\s*rpc-{interface}-apis?\s*=(.*)|--{interface}\.api[ =]+(\S+))", settings, re.MULTILINE)
     return None if match is None else frozenset(re.findall(r"\w+", (match[1] or match[2]).lower()))
 
 
 def list_proxy_ports(*, with_token: bool) -> dict[str, int]:
-    """The ports of the proxy by their names in the pod and its Service."""
+    """Return the proxy's ports, keyed by their names in the pod and its Service."""
     return {"administration": ADMINISTRATION_PORT, **({"rpc-token": TOKEN_PORT} if with_token else {})}
 
 
 def build_proxy(image: str, script: str, *, with_token: bool) -> MutableObject:
-    """The proxy's container. Like the node it runs as root, because only root may use the node's socket."""
+    """Build the proxy container. Like the node, it runs as root, because only root can use the node's socket."""
     environment = {"IPC_PATH": IPC_PATH, "ADMINISTRATION_PORT": str(ADMINISTRATION_PORT)}
     mounts = {"ipc": IPC_FOLDER}
     if with_token:
@@ -87,13 +92,13 @@ def build_proxy(image: str, script: str, *, with_token: bool) -> MutableObject:
 
 
 def build_proxy_volumes(*, with_token: bool) -> list[MutableObject]:
-    """The volumes that the proxy adds to a node's pod."""
+    """Build the volumes that the proxy adds to a node's pod."""
     token = [manifest_builders.from_secret("rpc-token", TOKEN_SECRET)] if with_token else []
     return [manifest_builders.empty("ipc"), *token]
 
 
 def build_tls_hosts(name: str, namespace: str, release: str, suffix: str) -> list[MutableObject]:
-    """The Hosts that require TLS for a node's JSON-RPC and WebSocket. `name` is that of the node's objects."""
+    """Build the Hosts that require TLS for a node's JSON-RPC and WebSocket. `name` is the base name of its objects."""
     return [
         manifest_builders.ambassador(
             "Host",

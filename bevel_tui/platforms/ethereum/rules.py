@@ -1,4 +1,4 @@
-"""Common rules for Besu and GoQuorum: validators, versions, and requirements of the transaction manager."""
+"""Validation rules shared by Besu and GoQuorum presets: validators, versions and the transaction manager."""
 
 from __future__ import annotations
 
@@ -16,12 +16,15 @@ from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
-#: the least number of validators with which one can fail
+#: the minimum number of validators that tolerates one failure
 BFT_VALIDATORS = 4
 
 
 def check_validators(network: Network) -> Iterator[PresetProblem]:
-    """The genesis needs a validator of the first organization. Bevel requires at least four for GoQuorum."""
+    """Check that the first organization has a validator for the genesis, and that the network can tolerate a failure.
+
+    Fewer than four validators is a warning for Besu, but an error for GoQuorum, where Bevel requires four.
+    """
     platform = read_settings(network)
     first = names.ethereum_roles(network, organizations.founder(network)).validators
     path = ("organizations", 0, platform.type, "validators")
@@ -29,7 +32,7 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
         yield error(
             "validators-missing",
             path,
-            f"the first organization, {organizations.founder(network).name}, creates the network and needs validators: "
+            f"the first organization, {organizations.founder(network).name}, creates the network, so it needs validators; "
             f"without them, no blocks are created (4 validators tolerate one failure)",
         )
     elif (total := first if isinstance(platform, Quorum) else count_validators(network)) < BFT_VALIDATORS:
@@ -47,7 +50,10 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_later_validators(network: Network) -> Iterator[PresetProblem]:
-    """Other organizations can have validators only in a Besu network whose organizations with validators bevel-tui deploys."""
+    """Check that other organizations only have validators in a Besu network.
+
+    Neither such an organization nor the founder may be adopted.
+    """
     platform = read_settings(network)
     for i, organization in enumerate(network.organizations[1:], start=1):
         if not names.ethereum_roles(network, organization).validators:
@@ -67,7 +73,7 @@ def check_later_validators(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_nodes(network: Network) -> Iterator[PresetProblem]:
-    """Every organization needs a node."""
+    """Check that every organization has at least one node."""
     for i, organization in enumerate(network.organizations[1:], start=1):
         roles = names.ethereum_roles(network, organization)
         if roles.members + roles.validators == 0:
@@ -76,14 +82,14 @@ def check_nodes(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_transaction_manager(network: Network) -> Iterator[PresetProblem]:
-    """Behind Ambassador, a transaction manager needs TLS, and it gets its certificates only from Vault.
+    """Check that Tessera has a compatible gateway, and that Vault is configured if that gateway is Ambassador.
 
-    The Host of a node rejects plain HTTP. The tls Job creates its Secret, and it needs Vault.
+    A node's Ambassador Host rejects plain HTTP, and the Job that creates its TLS Secret requires Vault.
     """
     if read_settings(network).transaction_manager == "none":
         return
     if GATEWAYS[network.gateway.type].protocols:
-        text = "Tessera needs a gateway that opens a second TLS connection to it; set gateway.type to ambassador"
+        text = "Tessera needs a gateway that re-encrypts traffic to it with TLS; set gateway.type to ambassador"
         yield error("gateway-setting", ("platform", "transaction_manager"), text)
     if network.gateway.type == "ambassador" and network.vault is None:
         yield error(
@@ -95,28 +101,28 @@ def check_transaction_manager(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_version(network: Network) -> Iterator[PresetProblem]:
-    """The chart must be able to start the nodes. Any tag is allowed, but one that resembles a version may be mistyped."""
+    """Check that the chart can run the requested version. Any tag is allowed, but a likely typo causes a warning."""
     title = "Besu" if isinstance(network.platform, Besu) else "GoQuorum"
     tag = read_settings(network).version
     yield from report_obstacle(network, title, node_versions.find_obstacle_of(network))
     if re.search(r"[0-9]\.|\.[0-9]", tag) and not re.fullmatch(r"[0-9]+\.[0-9]+\.[0-9]+(-.+)?", tag):
-        message = f"{tag} is not the version of a release of {title}, which consists of three numbers"
+        message = f"{tag} does not look like a {title} release; release versions have three numbers"
         yield warning("version-unlikely", ("platform", "version"), message)
 
 
 def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
-    """The certificates of a transaction manager have the host of its node as their common name.
+    """Check that the hostnames used as common names in Tessera's certificates are within the length limit.
 
     [besu-tlscert-gen and quorum-tlscert-gen, templates/job.yaml]
     """
     if network.vault is None or network.gateway.type == "none":
         return
 
-    def managers(organization: Organization) -> list[str]:
+    def list_common_names(organization: Organization) -> list[str]:
         domain = organizations.domain_of(network, organization)
         return [f"{release.name}.{domain}" for release in names.list_managers(network, organization)[:1] if domain]
 
-    yield from shared_names.check_common_names(network, managers)
+    yield from shared_names.check_common_names(network, list_common_names)
 
 
 RULES = (

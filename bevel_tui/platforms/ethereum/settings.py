@@ -1,4 +1,4 @@
-"""The settings that Besu and GoQuorum have in common, with their types. The registry of platforms imports this module."""
+"""Typed access to the settings that Besu and GoQuorum share. The platform registry imports this module."""
 
 from __future__ import annotations
 
@@ -10,5 +10,5 @@ from bevel_tui.records.network import Network
 
 
 def read_settings(network: Network) -> Besu | Quorum:
-    """The `platform` of a Besu or GoQuorum network."""
+    """Return the platform settings of a Besu or GoQuorum network."""
     return cast("Besu | Quorum", network.platform)

@@ -1,4 +1,4 @@
-"""What the records of Besu and GoQuorum have in common. The registry of platforms imports this module."""
+"""The parts of the platform definition that Besu and GoQuorum share. The platform registry imports this module."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ ONLY_IN_NODE_VOLUMES = {"tessera": "private payloads that no other participant h
 
 
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
-    """Blocks need a quorum of validators. Applications use the members of their organization."""
-    from bevel_tui.platforms.ethereum.consensus_limits import quorum  # it needs the registry, which imports this module
+    """Yield the consensus service, which needs a quorum of validators, and each organization's access via its members."""
+    from bevel_tui.platforms.ethereum.consensus_limits import quorum  # avoids an import cycle via the registry
 
     consensus = read_settings(network).consensus
     yield build_consensus(nodes, "validator", lambda total: quorum(total, consensus))

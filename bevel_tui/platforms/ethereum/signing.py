@@ -1,6 +1,6 @@
-"""RLP, and signatures for the private transactions of Besu and GoQuorum, whose formats eth-account does not have.
+"""RLP encoding and signing for the private transactions of Besu and GoQuorum, which eth-account does not support.
 
-The libraries are imported at their first use, because planning needs none of them.
+The libraries are imported on first use, because planning does not need them.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ def encode(item: Item) -> bytes:
 
 
 def decode(data: bytes) -> Any:
-    """Decode an RLP item: bytes, or a list of items. Raises ValueError."""
+    """Decode an RLP item into bytes or a list of items. Raise ValueError if it is malformed."""
     import rlp
 
     try:
@@ -30,9 +30,10 @@ def decode(data: bytes) -> Any:
 
 
 def decode_validators(extra_data: bytes, *, is_istanbul: bool) -> list[bytes]:
-    """The addresses in a header. Empty if a contract manages the validators. Raises ValueError or IndexError for other data.
+    """Return the validator addresses in a header's extra data, or an empty list if a contract manages them.
 
-    QBFT and IBFT 2.0 have an RLP list of 32 bytes, the validators and more. GoQuorum's IBFT has the 32 bytes before the list.
+    In QBFT and IBFT 2.0, the extra data is an RLP list that starts with 32 bytes, followed by the validators.
+    GoQuorum's IBFT puts the 32 bytes before the list. Raise ValueError or IndexError if the data is in another format.
     """
     validators = decode(extra_data[32:])[0] if is_istanbul else decode(extra_data)[1]
     if not isinstance(validators, list):
@@ -41,16 +42,16 @@ def decode_validators(extra_data: bytes, *, is_istanbul: bool) -> list[bytes]:
 
 
 class Account:
-    """A new account with a balance of 0. Only this object has its key."""
+    """A throwaway account with no balance, whose key exists only in this object."""
 
     def __init__(self) -> None:
         from eth_keys.datatypes import PrivateKey
 
         self._key = PrivateKey(secrets.token_bytes(32))
-        #: the account's address, in 20 bytes
+        #: the account's 20-byte address
         self.address: bytes = self._key.public_key.to_canonical_address()
 
     def sign(self, fields: Sequence[Item]) -> tuple[int, int, int]:
-        """Sign the fields. Returns the recovery id (0 or 1), `r` and `s`."""
+        """Sign the RLP-encoded fields, and return the recovery ID (0 or 1), `r` and `s`."""
         signature = self._key.sign_msg(encode(fields))
         return signature.v, signature.r, signature.s

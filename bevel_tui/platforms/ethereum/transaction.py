@@ -1,7 +1,7 @@
-"""Test a ledger with a transaction without value, which is sent to one Ethereum node and read at others.
+"""Test a ledger by sending a zero-value transaction to one Ethereum node and reading it from the others.
 
-The transaction has a new key, which is not kept. Its account has no balance, so the chain must accept transactions
-without a fee, like Bevel's chains.
+The transaction is signed with a throwaway account that has no balance, so the chain must accept transactions without a
+fee, as Bevel's chains do.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.tasks import gather_or_stop
 
-#: gas of a plain transfer (Ethereum yellow paper, G_transaction)
+#: the gas cost of a plain transfer (Ethereum yellow paper, G_transaction)
 GAS = 21000
-#: seconds between two requests for the transaction
+#: seconds between polls for the transaction
 PAUSE = 0.5
 
 REFUSED_REMEDY = (
@@ -33,7 +33,7 @@ LOST_REMEDY = (
 
 
 def sign_new_transaction(chain_id: int) -> str:
-    """A signed transaction (EIP-155) from a new account to itself, in the form for `eth_sendRawTransaction`."""
+    """Return a signed EIP-155 transaction from a new account to itself, ready for `eth_sendRawTransaction`."""
     from bevel_tui.platforms.ethereum.account_libraries import Account
 
     account = Account.create()
@@ -43,18 +43,18 @@ def sign_new_transaction(chain_id: int) -> str:
     return f"0x{bytes(signed.raw_transaction).hex()}"
 
 
-async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], patience: float) -> CheckResult:
-    """Send a transaction to `sender`, and wait up to `patience` seconds until every reader has it in a block."""
+async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], timeout_seconds: float) -> CheckResult:
+    """Send a transaction to `sender`, and wait up to `timeout_seconds` until every reader has it in a block."""
     report = partial(CheckResult, id=TRANSACTION, cluster=sender.cluster, target=sender.url)
     started = time.perf_counter()
     try:
         chain_id = int(str(await call_node(sender, "eth_chainId")), 16)
         transaction = str(await call_node(sender, "eth_sendRawTransaction", sign_new_transaction(chain_id)))
     except ProbeError as error:
-        summary = f"a transaction was not accepted by {sender.url}: {error.words}"
+        summary = f"{sender.url} did not accept a transaction: {error.words}"
         code = "ledger-refused-transaction"
         return report(status="failed", summary=summary, code=code, evidence=error.evidence, remedy=REFUSED_REMEDY)
-    blocks = await gather_or_stop(*(block_of(reader, transaction, started + patience) for reader in readers))
+    blocks = await gather_or_stop(*(block_of(reader, transaction, started + timeout_seconds) for reader in readers))
     took = time.perf_counter() - started
     outcomes = list(zip(readers, blocks, strict=True))
     evidence = (f"transaction {transaction}", *(f"{r.cluster}: {r.url}: block {block}" for r, block in outcomes))
@@ -76,12 +76,12 @@ async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], patienc
 
 
 async def call_node(node: NodeInterface, method: str, *params: object) -> object:
-    """The result of a JSON-RPC method. Raises ProbeError."""
+    """Call a JSON-RPC method on a node and return its result. Raise ProbeError if the call fails."""
     return await call(node.target, node.trust, node.trust is not None, method, {}, params)
 
 
 async def block_of(node: NodeInterface, transaction: str, deadline: float) -> int | None:
-    """The number of the block with a transaction at one node. None after the deadline."""
+    """Wait until a node has the transaction in a block, and return the block number, or None on timeout."""
     while True:
         with contextlib.suppress(ProbeError, ValueError):
             receipt = await call_node(node, "eth_getTransactionReceipt", transaction)

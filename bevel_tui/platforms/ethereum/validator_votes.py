@@ -1,12 +1,12 @@
-"""Steps for Besu and GoQuorum networks that have changed since their genesis: votes add and remove validators.
+"""Plan the votes that add and remove validators in a running Besu or GoQuorum network.
 
-The genesis release keeps its original values. A validator outside the genesis gets its own keys. It becomes a
-validator when more than half of the validators have voted for its address, and the same majority removes one before
+The genesis release keeps its original values. A validator that is not in the genesis gets its own keys, and becomes
+active once more than half of the validators have voted for its address. The same majority votes a validator out before
 its node is uninstalled.
 
-Bevel's charts for votes contain a Job each. Their README gives the release the node's name, which is already in use,
-so bevel-tui calls it ``propose-<node>``. It reaches only the founder's validators. Besu networks with the current defaults,
-or with validators in other organizations, use `besu.membership` instead.
+Bevel's voting charts each contain a single Job. Their README names the release after the node, but that name is already
+taken, so bevel-tui uses ``propose-<node>``. The Job only reaches the founder's validators. Besu networks that use the
+current defaults, or that have validators in other organizations, use `besu.membership` instead.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ behaviours: Mapping[str, ChartBehaviour] = dict.fromkeys(
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The reduced manifests for a vote. Raises KeyError for another chart."""
+    """Return the simplified manifests of a voting release. Raise KeyError for any other chart."""
     if step.chart not in behaviours:
         raise KeyError(step.chart)
     chart = Chart(step)
@@ -85,7 +85,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Candidate:
-    """A node that is voted in (`join`) or out. `address` is the object and key with its address."""
+    """A node to vote in, if `join` is true, or out. `address` is the object and data key that hold its address."""
 
     node: str
     join: bool
@@ -95,9 +95,10 @@ class Candidate:
 def plan_vote(
     network: Network, organization: Organization, candidate: Candidate, voters: Sequence[str], needs: tuple[str, ...]
 ) -> ReleaseStep:
-    """The release in which `voters` (releases of the same namespace) vote on a candidate.
+    """Return the release that makes `voters`, which are nodes in the same namespace, vote on a candidate.
 
-    The Job sends a request to every voter inside the cluster. Raises KeyError for a consensus without votes.
+    The Job sends a request to each voter from inside the cluster. Raise KeyError if the consensus protocol does not
+    support voting.
     """
     kind = network.platform.type
     namespace = namespace_of(network, organization)
@@ -111,7 +112,7 @@ def plan_vote(
         urls = [f"http://{full_name(node, voter)}.{namespace}{suffix}:{port}" for voter in voters]
         return {
             **({"global": {"placement": placement}} if placement else {}),
-            # the Job's name, which is the chart's by default, so a second release would conflict with it
+            # the Job is named after the chart by default, which would conflict with a second release
             "nameOverride": name,
             "validators": {
                 "auth": candidate.join,
@@ -131,7 +132,7 @@ def plan_vote(
         patches=select_patches(table.VOTE_ROWS, {table.BESU: kind == "besu", table.PLACED: bool(placement)}),
         lane=f"{organization.cluster}/{namespace}/{kind}-votes",
     )
-    # a vote from before the closing is not repeated, and neither is one that used the voters' full names
+    # do not repeat a vote that was cast before the network was closed, or one that used fully qualified hostnames
     earlier_values = [*map(build_values, ports[1:]), *(build_values(port, ".svc.cluster.local") for port in ports)]
     earlier = tuple(EarlierForm(values, step.patches) for values in earlier_values)
     return release_steps.finish_step(step, manifests(step), behaviours[chart], earlier=earlier)
@@ -140,9 +141,9 @@ def plan_vote(
 def plan_votes(
     network: Network, past: PermanentFacts, locate_address: Callable[[str, str], tuple[ObjectRef, str]]
 ) -> list[Step]:
-    """The votes that make the founder's validators those of the preset, one after the other.
+    """Return the sequence of votes that brings the founder's validators in line with the preset.
 
-    `locate_address` takes a namespace and a node, and returns the object and key with the node's address.
+    `locate_address` takes a namespace and a node, and returns the object and data key that hold the node's address.
     """
     first = founder(network)
     founding_count = validators_of(past.founding)
@@ -162,7 +163,7 @@ def plan_votes(
 def plan_with_first_genesis(
     plan_steps: Callable[[Network, PortMap], Sequence[Step]], network: Network, past: PermanentFacts, ports: PortMap
 ) -> list[Step]:
-    """The result of `plan_steps`, in which the genesis release keeps the validators with which it was installed."""
+    """Return the steps from `plan_steps`, but keep the genesis release's original number of validators."""
     first = founder(network)
     genesis = identify_release(network, first, releases(network, first)[0].name)
     as_founded = with_validators(network, first, validators_of(past.founding))

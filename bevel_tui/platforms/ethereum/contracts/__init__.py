@@ -1,1 +1,1 @@
-"""The user's contracts on Besu and GoQuorum: compiled artifacts, their records in the clusters, and calls."""
+"""Deploy, record and call the user's contracts on Besu and GoQuorum."""

@@ -1,7 +1,7 @@
-"""The account that signs: the user's own, or one for each organization whose key is in a Secret.
+"""Load the account that signs transactions: either the user's own, or the organization's, whose key is in a Secret.
 
-An organization's account is the same in every call, so a contract can have an owner. A ConfigMap beside the Secret has the
-account's address, which tells a lost key from a first use.
+An organization uses the same account for every call, so that it can own contracts. The account's address is also stored
+in a ConfigMap, which makes it possible to distinguish a lost key from an account that was never created.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ KEY = "key"
 
 
 def read_own_account(access: ContractAccess, reference: SecretRef) -> LocalAccount:
-    """The account whose key is in a variable or file. Raises BevelError."""
+    """Load an account from the key in an environment variable or file. Raise BevelError if that fails."""
     return _parse_key(
         access.read_secret(reference), f"Variable {reference.env}" if reference.env else f"File {reference.file}"
     )
 
 
 async def find_account(network: Network, access: ContractAccess, organization: Organization) -> LocalAccount | None:
-    """The organization's account. None if it has sent nothing yet. Raises BevelError."""
+    """Return the organization's account, or None if it does not have one yet. Raise BevelError if it cannot be read."""
     ref = ObjectRef("v1", "Secret", SECRET, namespace_of(network, organization))
     secret = await access.get_object(organization.cluster, ref)
     if secret is None:
@@ -47,7 +47,10 @@ async def find_account(network: Network, access: ContractAccess, organization: O
 
 
 async def ensure_account(network: Network, access: ContractAccess, organization: Organization) -> LocalAccount:
-    """The organization's account, which is created at its first use. Raises BevelError, also if its key is lost."""
+    """Return the organization's account, creating it on first use.
+
+    Raise BevelError if the account cannot be read or created, or if its key has been lost.
+    """
     cluster = organization.cluster
     namespace = namespace_of(network, organization)
     record = await access.get_object(cluster, ObjectRef("v1", "ConfigMap", SECRET, namespace))
@@ -57,9 +60,9 @@ async def ensure_account(network: Network, access: ContractAccess, organization:
             delete_command = f"{kubectl(network.cluster(cluster).context, namespace, kubeconfig=network.cluster(cluster).kubeconfig)} delete configmap {SECRET}"
             raise BevelError(
                 Code.DESTRUCTIVE,
-                f"Secret {namespace}/{SECRET} is missing. It had the key of account {address}, which may own contracts.",
-                remedy=f"Restore the backup of {organization.name} (bevel-tui restore FILE --key KEY-FILE). Only if no backup "
-                f"has the key, give up the account, and the next transaction creates another one: {delete_command}",
+                f"Secret {namespace}/{SECRET} is missing. It held the key of account {address}, which may own contracts.",
+                remedy=f"Restore the backup of {organization.name} (bevel-tui restore FILE --key KEY-FILE). If no backup "
+                f"has the key, abandon the account, so that the next transaction creates a new one: {delete_command}",
             )
         secret = {
             "apiVersion": "v1",
@@ -70,7 +73,7 @@ async def ensure_account(network: Network, access: ContractAccess, organization:
         await access.create_object(cluster, secret)
     if address != account.address:
         record = manifest_builders.config_map(SECRET, namespace, {"address": account.address})
-        with suppress(BevelError):  # a user who may only read can still send
+        with suppress(BevelError):  # a user with read-only access can still send transactions
             await access.apply_object(cluster, record)
     return account
 
@@ -85,7 +88,7 @@ def _parse_key(text: str, place: str) -> LocalAccount:
         raise BevelError(
             Code.SECRET_UNFIT,
             f"{place} does not contain a private key.",
-            remedy="A private key has 64 hexadecimal digits.",
+            remedy="A private key must be 64 hexadecimal digits.",
         )
     account: LocalAccount = Account.from_key(digits)
     return account

@@ -1,4 +1,4 @@
-"""Compiled contracts, in the files that solc, Foundry, Hardhat, Truffle and Remix write."""
+"""Read compiled contracts from the output of solc, Foundry, Hardhat, Truffle and Remix."""
 
 from __future__ import annotations
 
@@ -14,25 +14,26 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text import text_files
 from bevel_tui.records.text.bounded_parsers import load_json
 
-#: bytes of a file; solc's output for a whole project has syntax trees
+#: the maximum file size; it is large because solc's output for a whole project includes syntax trees
 _MAX_SIZE = 64 * text_files.MIB
-#: each type of an ABI is parsed, and its record in the cluster holds only half as much
+#: the maximum ABI size; every type in it is parsed, and the record in the cluster can only hold half as much
 _MAX_ABI = 2 * text_files.MIB
-#: folders with other people's contracts, or with further copies of the artifacts
+#: folders that contain third-party contracts or duplicate artifacts
 _SKIPPED = frozenset({"node_modules", "lib", "cache", "build-info", "broadcast", "ignition"})
-#: names of folders that say nothing about the contract in them
+#: generic folder names that cannot serve as a contract's name
 _OUTPUT_FOLDERS = frozenset({"out", "build", "artifacts", "contracts", "bin", "dist", "target"})
-_KNOWN_FORMS = (
+_SUPPORTED_FORMATS = (
     "bevel-tui reads the artifacts of Foundry, Hardhat, Truffle and Remix, and the output of solc with --bin --abi, "
     "--combined-json abi,bin or --standard-json. To compile a source file: solc --bin --abi -o build FILE.sol"
 )
-#: in the ABI of a library, solc writes the names of enums, structs and contracts as types. Only contracts can make such calls
+#: In a library's ABI, solc uses the names of enums, structs and contracts as types. Only contracts can call such
+#: functions.
 _LIBRARY_TYPE = re.compile(r"[A-Z]|\.| storage")
 
 
 @dataclass(frozen=True, slots=True)
 class Artifact:
-    """A contract's ABI, and the hexadecimal code that creates it. An interface has no code."""
+    """A contract's ABI and its creation bytecode in hex. For an interface, `code` is empty."""
 
     name: str
     abi: Sequence[Entry]
@@ -41,17 +42,20 @@ class Artifact:
 
     @property
     def constructor(self) -> Entry:
-        """The constructor's entry, also if the contract declares none."""
+        """The constructor's ABI entry, or an entry without inputs if the contract declares no constructor."""
         return next((entry for entry in self.abi if entry.get("type") == "constructor"), {"inputs": []})
 
 
 def normalize_name(name: str) -> str:
-    """The form of a contract's name in its record. Users may type it in any case."""
+    """Convert a contract name to the lowercase form used in its record, so that lookups are case-insensitive."""
     return re.sub(r"[^a-z0-9]+", "-", name.lower()).strip("-")
 
 
 def read_artifact(path: Path, name: str, *, needs_code: bool = True) -> Artifact:
-    """The contract in a file or folder, with its name for calls. `name` also chooses among several. Raises BevelError."""
+    """Read a compiled contract from a file or folder. Raise BevelError if there is no usable one.
+
+    `name` becomes the name by which the contract is called, and also selects it if there are several.
+    """
     folder_name = path.resolve().name.removesuffix(".sol") if path.is_dir() else ""
     default_name = "" if folder_name in _OUTPUT_FOLDERS else folder_name
     wanted = normalize_name(name or default_name)
@@ -60,36 +64,42 @@ def read_artifact(path: Path, name: str, *, needs_code: bool = True) -> Artifact
     name = wanted or normalize_name(name or artifact.name)
     if not 0 < len(name) <= 63:
         raise BevelError(
-            Code.USAGE, "A contract's name needs 1 to 63 letters, digits or hyphens.", remedy="Choose one with --name."
+            Code.USAGE, "A contract name must be 1 to 63 letters, digits or hyphens.", remedy="Choose one with --name."
         )
     return replace(artifact, name=name)
 
 
 def _list_artifacts(path: Path, *, needs_code: bool) -> list[Artifact]:
-    """Raises BevelError if there is none."""
+    """Return the compiled contracts in a file or folder. Raise BevelError if there are none."""
     try:
         artifacts = list(_search_folder(path) if path.is_dir() else _read_file(path))
     except (OSError, text_files.TooLargeError) as error:
         reason = getattr(error, "strerror", None) or f"it is {error}"
         raise BevelError(Code.USAGE, f"{path} cannot be read: {reason}.", remedy="Check the path.") from None
     if not artifacts:
-        raise BevelError(Code.USAGE, f"{path} has no compiled contract in a known form.", remedy=_KNOWN_FORMS)
+        raise BevelError(
+            Code.USAGE, f"{path} does not contain a compiled contract in a supported format.", remedy=_SUPPORTED_FORMATS
+        )
     if needs_code and not (artifacts := [artifact for artifact in artifacts if artifact.code]):
-        remedy = "Specify the contract that implements it. To name a contract that is already deployed, add --address."
-        raise BevelError(Code.USAGE, f"{path} has an ABI, but no code.", remedy=f"{remedy} {_KNOWN_FORMS}")
+        remedy = (
+            "Specify the contract that implements it. To register a contract that is already deployed, add --address."
+        )
+        raise BevelError(
+            Code.USAGE, f"{path} contains an ABI but no bytecode.", remedy=f"{remedy} {_SUPPORTED_FORMATS}"
+        )
     return artifacts
 
 
 def _choose_artifact(artifacts: list[Artifact], wanted: str, path: Path) -> Artifact:
-    """Prefer the wanted name, and then a contract with code. Raises BevelError if several remain."""
+    """Select one artifact, preferring the `wanted` name and then one with bytecode. Raise BevelError if ambiguous."""
     artifacts = [artifact for artifact in artifacts if normalize_name(artifact.name) == wanted] or artifacts
     artifacts = [artifact for artifact in artifacts if artifact.code] or artifacts
-    # a build folder can have a contract in its own file, and again in a combined one
+    # a build folder may contain the same contract in its own file and in a combined one
     artifacts = list({(artifact.name, artifact.code, str(artifact.abi)): artifact for artifact in artifacts}.values())
     if len(artifacts) > 1:
         raise BevelError(
             Code.USAGE,
-            f"{path} has {len(artifacts)} compiled contracts.",
+            f"{path} contains {len(artifacts)} compiled contracts.",
             details=tuple(f"{artifact.name}: {artifact.path}" for artifact in artifacts[:20]),
             remedy="Choose one with --name, or specify its file.",
         )
@@ -97,12 +107,12 @@ def _choose_artifact(artifacts: list[Artifact], wanted: str, path: Path) -> Arti
 
 
 def _check_artifact(artifact: Artifact, *, needs_code: bool) -> Artifact:
-    """The artifact without the functions that only contracts can call. Raises BevelError."""
+    """Validate an artifact and remove the functions that only contracts can call. Raise BevelError if it is invalid."""
     from eth_abi.abi import is_encodable_type
 
     if needs_code and "__" in artifact.code:
-        remedy = "Deploy the libraries first, and give their addresses to the compiler (solc and forge: --libraries)."
-        raise BevelError(Code.USAGE, f"Contract {artifact.name} needs libraries that are not linked.", remedy=remedy)
+        remedy = "Deploy the libraries first, and pass their addresses to the compiler (solc and forge: --libraries)."
+        raise BevelError(Code.USAGE, f"Contract {artifact.name} has unlinked libraries.", remedy=remedy)
     if len(str(artifact.abi)) > _MAX_ABI:
         message = f"The ABI in {artifact.path} is larger than {_MAX_ABI >> 20} MiB."
         raise BevelError(Code.USAGE, message, remedy="Specify the file of a single contract.")
@@ -115,7 +125,7 @@ def _check_artifact(artifact: Artifact, *, needs_code: bool) -> Artifact:
         is_valid = False
     if not is_valid:
         raise BevelError(
-            Code.USAGE, f"The code or the ABI in {artifact.path} is invalid.", remedy="Compile the contract again."
+            Code.USAGE, f"The bytecode or ABI in {artifact.path} is invalid.", remedy="Recompile the contract."
         )
     return replace(artifact, abi=entries)
 
@@ -133,10 +143,10 @@ def _search_folder(folder: Path) -> Iterator[Artifact]:
 
 
 def _read_file(path: Path) -> Iterator[Artifact]:
-    """The contracts in a file. Raises OSError and TooLargeError."""
+    """Yield the contracts in a file. Raise OSError or TooLargeError if it cannot be read."""
     try:
         document = _load_document(path)
-        # solcjs names its files FILE_sol_CONTRACT, and Foundry can add the compiler's version
+        # solcjs names its files FILE_sol_CONTRACT, and Foundry may append the compiler version
         for name, contract in _list_contracts(document, path.stem.rpartition("_sol_")[2].partition(".")[0]):
             code = contract.get("bin") or contract.get("evm", contract.get("data", contract)).get("bytecode") or ""
             code = (code["object"] if isinstance(code, Mapping) else code).strip().removeprefix("0x")
@@ -144,11 +154,11 @@ def _read_file(path: Path) -> Iterator[Artifact]:
             if isinstance(abi, list) and (code or abi):
                 yield Artifact(name, abi, code, path)
     except (ValueError, KeyError, TypeError, AttributeError, FileNotFoundError):
-        return  # projects have many other files
+        return  # not an artifact; projects contain many other files
 
 
 def _load_document(path: Path) -> object:
-    """The JSON in a file. solc's pair of files for code and ABI becomes one document."""
+    """Load a JSON file, or merge solc's pair of .bin and .abi files into one document."""
     if path.suffix not in (".bin", ".abi"):
         return load_json(text_files.read_text(path, _MAX_SIZE))
     abi = load_json(text_files.read_text(path.with_suffix(".abi"), _MAX_SIZE))
@@ -157,7 +167,7 @@ def _load_document(path: Path) -> object:
 
 
 def _list_contracts(document: Any, file_name: str) -> Iterator[tuple[str, Any]]:
-    if isinstance(document, list):  # only an ABI, as explorers offer it
+    if isinstance(document, list):  # a bare ABI, as block explorers provide it
         if all("type" in entry and ("inputs" in entry or "stateMutability" in entry) for entry in document):
             yield file_name, {"abi": document}
         return

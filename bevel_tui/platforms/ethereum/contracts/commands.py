@@ -1,6 +1,7 @@
-"""Deploys and calls contracts on Besu and GoQuorum (`module_protocols.Contracts`).
+"""Deploy and call contracts on Besu and GoQuorum (`module_protocols.Contracts`).
 
-This machine signs, so no key reaches a node. Requests are checked against the ABI before anything is sent.
+Transactions are signed locally, so private keys never reach a node. Requests are validated against the ABI before
+anything is sent.
 """
 
 from __future__ import annotations
@@ -53,19 +54,21 @@ if TYPE_CHECKING:
 
 OPTIONS = frozenset({"key", "value", "address"})
 RUN_CLIENT = "python3 -m venv .venv && .venv/bin/pip install -q -r requirements.txt && .venv/bin/python client.py"
-_SIMULATED = "Simulated clusters run no contract code. They record transactions, but there are no results or events."
+_SIMULATED = (
+    "Simulated clusters do not run contract code. They record transactions, but there are no results or events."
+)
 
 
 def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> None:
-    """Contracts are data of the ledger, so the preset does not describe them."""
+    """Return None, because contracts are ledger data and are not part of the preset."""
 
 
 async def deploy(network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
-    """Create a contract and record its name, unless that name already has this code with these arguments."""
+    """Deploy a contract and record its name, unless it is already deployed with the same code and arguments."""
     artifact = read_artifact(source.path, source.name, needs_code=not source.address)
     if source.address and (source.arguments or source.value or not re.fullmatch(r"0x[0-9a-fA-F]{40}", source.address)):
-        remedy = "Specify 0x and 40 hexadecimal digits, and omit the constructor's arguments and --value."
-        raise BevelError(Code.USAGE, "--address only names a contract that is already deployed.", remedy=remedy)
+        remedy = "Specify 0x followed by 40 hexadecimal digits, and omit the constructor arguments and --value."
+        raise BevelError(Code.USAGE, "--address only registers a contract that is already deployed.", remedy=remedy)
     data = artifact.code + ("" if source.address else _encode_arguments(artifact.constructor, source).hex())
     wanted = WantedContract(artifact.name, artifact.abi, data, source.address.lower())
     organization = _choose_organization(network, access, source.organization)
@@ -76,8 +79,8 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
 
 
 async def _observe(session: NodeSession, wanted: WantedContract) -> RunningContracts:
-    """Read the records, and which of the addresses in question have code."""
-    records = await _read_present_records(session)
+    """Read the contract records, and check whether there is code at the requested and the recorded address."""
+    records = await _read_current_records(session)
     addresses = {wanted.address, records[wanted.name].address if wanted.name in records else ""} - {""}
     with_code = frozenset([address for address in sorted(addresses) if await _has_code(session, address)])
     (newest,) = await session.request(("eth_blockNumber", []))
@@ -87,7 +90,7 @@ async def _observe(session: NodeSession, wanted: WantedContract) -> RunningContr
 async def _execute(
     session: NodeSession, proposal: ContractProposal, organization: Organization, source: ContractSource
 ) -> ContractResult:
-    """Send the transaction if the proposal has one, and store the record."""
+    """Send the deployment transaction if the proposal requires one, and store the contract's record."""
     record = proposal.record
     result = replace(_start_result(session, record.name), changed=proposal.action != "keep")
     if proposal.action == "create":
@@ -102,15 +105,20 @@ async def _execute(
 
 
 async def invoke(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
-    """Send a transaction. A receipt has no return value, so the result is that of the same call just before it."""
+    """Send a transaction that calls a contract function, or a test transaction if no contract is given.
+
+    Receipts do not include return values, so the result comes from simulating the same call just beforehand.
+    """
     from bevel_tui.platforms.ethereum.account_libraries import Account
 
     organization = _choose_organization(network, access, call.organization)
     async with open_session(network, access, organization) as session:
         result = _start_result(session, call.contract, call.function)
         if not call.contract:
-            stranger = Account.create()
-            receipt = await session.transact(stranger, {"from": stranger.address, "to": stranger.address}, abi.Abi(()))
+            throwaway = Account.create()
+            receipt = await session.transact(
+                throwaway, {"from": throwaway.address, "to": throwaway.address}, abi.Abi(())
+            )
             return _add_receipt(replace(result, note=""), receipt, KnownContracts(()))
         known, record, function, message = await _prepare_call(session, call)
         account = await _choose_account(session, organization, call)
@@ -121,7 +129,10 @@ async def invoke(network: Network, access: ContractAccess, call: ContractCall) -
 
 
 async def query(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
-    """Call a function on the node's latest state. It creates no account, and also works for users who may read no Secrets."""
+    """Call a function on the node's latest state without sending a transaction.
+
+    This does not create an account, and it works even if the user cannot read Secrets.
+    """
     organization = _choose_organization(network, access, call.organization)
     async with open_session(network, access, organization) as session:
         known, record, function, message = await _prepare_call(session, call)
@@ -133,12 +144,14 @@ async def query(network: Network, access: ContractAccess, call: ContractCall) ->
         returned = await _call_function(session, function, message, known.find_abi(record.address))
     result = replace(_start_result(session, call.contract, call.function), result=returned)
     if not (result.note or _is_read_only(function)):
-        result = replace(result, note="A query stores nothing. To change the ledger, use `bevel-tui contract invoke`.")
+        result = replace(
+            result, note="A query does not change the ledger. To change it, use `bevel-tui contract invoke`."
+        )
     return result
 
 
 async def list_contracts(network: Network, access: ContractAccess) -> Sequence[Contract]:
-    """The recorded contracts. An overloaded function is named by its signature."""
+    """Return the recorded contracts and their functions. Overloaded functions are listed by their signatures."""
     contracts = []
     for record in {record.name: record for record in await read_records(network, access)}.values():
         entries = _list_functions(record)
@@ -158,7 +171,10 @@ async def list_contracts(network: Network, access: ContractAccess) -> Sequence[C
 async def read_client_files(
     network: Network, access: ContractAccess, identity: ClientIdentity | None
 ) -> Mapping[str, str]:
-    """``client.json`` with the node to use and the contracts, and on request the key of the organization's account."""
+    """Return ``client.json``, which lists the contracts and the node to connect to.
+
+    If `identity` is given, also return a file with the private key of the organization's account.
+    """
     organization = _choose_organization(network, access, identity.organization if identity else "")
     records = await read_records(network, access)
     settings: dict[str, object] = {
@@ -180,7 +196,7 @@ def _choose_organization(network: Network, access: ContractAccess, name: str) ->
     for organization in list_own_organizations(network, access):
         if name in ("", organization.name):
             return organization
-    message = f"The cluster of {name or 'your organizations'} cannot be used."
+    message = f"The cluster of {name} is unavailable." if name else "Your organizations' clusters are unavailable."
     raise BevelError(Code.CLUSTER_UNREACHABLE, message, remedy="To find out why, run `bevel-tui doctor`.")
 
 
@@ -190,26 +206,26 @@ async def _choose_account(session: NodeSession, organization: Organization, requ
     return await accounts.ensure_account(session.network, session.access, organization)
 
 
-async def _read_present_records(session: NodeSession) -> dict[str, ContractRecord]:
-    """The contracts on the node's ledger, by name."""
+async def _read_current_records(session: NodeSession) -> dict[str, ContractRecord]:
+    """Return the contract records that belong to the node's ledger, keyed by name."""
     records = await read_records(session.network, session.access)
     return {record.name: record for record in records if record.genesis == session.genesis}
 
 
 async def _write_record(session: NodeSession, record: ContractRecord, source: ContractSource) -> None:
-    """Store a record in every own namespace that the user may change. Raises BevelError if there is none."""
+    """Store a record in each of this operator's namespaces. Raise BevelError if all the writes fail."""
     organizations = list_own_organizations(session.network, session.access)
-    refusals = []
+    failures = []
     for organization in organizations:
         config_map = build_config_map(record, namespace_of(session.network, organization))
         try:
             await session.access.apply_object(organization.cluster, config_map)
         except BevelError as error:
-            refusals.append(error)
-    if len(refusals) == len(organizations):
-        again = f"bevel-tui contract deploy {quoted(source.path)} --name {record.name} --address {record.address}"
+            failures.append(error)
+    if len(failures) == len(organizations):
+        command = f"bevel-tui contract deploy {quoted(source.path)} --name {record.name} --address {record.address}"
         message = f"The contract is deployed at {record.address}, but its name was not recorded."
-        raise BevelError(refusals[0].code, message, details=(refusals[0].message,), remedy=f"Record it with: {again}")
+        raise BevelError(failures[0].code, message, details=(failures[0].message,), remedy=f"Record it with: {command}")
 
 
 async def _has_code(session: NodeSession, address: str) -> bool:
@@ -227,21 +243,21 @@ def _is_read_only(function: abi.Entry) -> bool:
 async def _prepare_call(
     session: NodeSession, call: ContractCall
 ) -> tuple[KnownContracts, ContractRecord, abi.Entry, dict[str, str]]:
-    """All contracts, the called one, its function, and the message without a sender."""
+    """Return all known contracts, the called contract's record, the function, and the message without its sender."""
     from eth_utils.address import to_checksum_address
 
-    records = await _read_present_records(session)
+    records = await _read_current_records(session)
     record = records.get(normalize_name(call.contract))
     if record is None:
         message = f"Network {session.network.name} has no contract named {call.contract}{suggest_word(call.contract, records)}"
         raise BevelError(Code.USAGE, message, remedy="To deploy a contract, run `bevel-tui contract deploy PATH`.")
     function = _find_function(record, call)
     if not await _has_code(session, record.address):
-        message = f"Node {session.node.endpoint.release} does not have contract {record.name} at {record.address}."
+        message = f"Node {session.node.endpoint.release} does not have the contract {record.name} at {record.address}."
         raise BevelError(
             Code.CONTRACT_REFUSED,
             message,
-            remedy="If `bevel-tui ledger` shows that the node is behind, wait. Otherwise, deploy the contract again.",
+            remedy="If `bevel-tui ledger` shows that the node is behind, wait for it to catch up. Otherwise, deploy the contract again.",
         )
     data = abi.hash_signature(function)[:4] + _encode_arguments(function, call)
     fields = {"to": to_checksum_address(record.address), "data": f"0x{data.hex()}", "value": hex(call.value)}
@@ -256,34 +272,34 @@ def _find_function(record: ContractRecord, call: ContractCall) -> abi.Entry:
         raise BevelError(
             Code.USAGE,
             f"Contract {record.name} has no function {call.function}{suggestion}",
-            remedy="Use a function of the contract's ABI.",
+            remedy="Use a function from the contract's ABI.",
         )
-    fitting = [entry for entry in named if len(entry.get("inputs", ())) == len(call.arguments)] or named
-    if len(fitting) > 1:
-        signatures = ", ".join(quoted(abi.format_signature(entry)) for entry in fitting)
+    matching = [entry for entry in named if len(entry.get("inputs", ())) == len(call.arguments)] or named
+    if len(matching) > 1:
+        signatures = ", ".join(quoted(abi.format_signature(entry)) for entry in matching)
         raise BevelError(
             Code.USAGE,
-            f"Contract {record.name} has several functions {call.function}.",
+            f"Contract {record.name} has several functions named {call.function}.",
             remedy=f"Use one of: {signatures}",
         )
-    return fitting[0]
+    return matching[0]
 
 
 def _encode_arguments(entry: abi.Entry, request: ContractRequest) -> bytes:
     name = entry.get("name", "the constructor")
     if request.value and entry.get("stateMutability") != "payable":
-        raise BevelError(Code.USAGE, f"You cannot send currency to {name}: it is not payable.", remedy="Omit --value.")
+        raise BevelError(Code.USAGE, f"Cannot send ether to {name} because it is not payable.", remedy="Omit --value.")
     try:
         return abi.encode_arguments(entry, request.arguments)
     except ValueError as error:
         remedy = f"Nothing was sent. The parameters are: {', '.join(abi.describe_parameters(entry)) or 'none'}."
-        raise BevelError(Code.USAGE, f"Wrong arguments for {name}: {error}.", remedy=remedy) from None
+        raise BevelError(Code.USAGE, f"Invalid arguments for {name}: {error}.", remedy=remedy) from None
 
 
 async def _call_function(
     session: NodeSession, function: abi.Entry, message: Mapping[str, str], errors: abi.Abi
 ) -> object:
-    """What a function returns on the latest state, as JSON data."""
+    """Call a function on the latest state and return its result as JSON data."""
     if session.access.is_simulated(session.node.endpoint.cluster):
         return None
     (returned,) = await session.request(("eth_call", [message, "latest"]), abi=errors)

@@ -1,4 +1,7 @@
-"""The decision of `contract deploy` on Besu and GoQuorum. Pure. A contract is data of the ledger, so no plan has it."""
+"""Decide what `contract deploy` has to do on Besu and GoQuorum (no I/O).
+
+Contracts are ledger data, so they are not part of any plan.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,11 @@ from bevel_tui.records.errors import BevelError, Code
 
 @dataclass(frozen=True, slots=True)
 class WantedContract:
-    """`data` is the code with the constructor's arguments. With an `address`, an existing contract only gets the name."""
+    """The contract that the user asked to deploy.
+
+    `data` is the bytecode followed by the constructor arguments. If `address` is set, nothing is deployed, and the
+    existing contract at that address is recorded under `name`.
+    """
 
     name: str
     abi: Sequence[Entry]
@@ -24,7 +31,11 @@ class WantedContract:
 
 @dataclass(frozen=True, slots=True)
 class RunningContracts:
-    """The `records` of this ledger by name, and those of the wanted and the recorded address that have code."""
+    """The observed state of the ledger and its contracts.
+
+    `records` are this ledger's contract records, keyed by name. `with_code` contains the requested address and the
+    recorded address if there is code at them.
+    """
 
     genesis: str
     newest_block: int
@@ -34,18 +45,25 @@ class RunningContracts:
 
 @dataclass(frozen=True, slots=True)
 class ContractProposal:
-    """`record` is to be stored. For ``create``, it gets its address and block from the transaction that sends `data`."""
+    """The action to take for a contract, and the record to store afterwards.
+
+    For ``create``, the record's address and block are filled in from the transaction that sends `data`.
+    """
 
     action: Literal["keep", "name", "create"]
     record: ContractRecord
     data: str = ""
-    #: the recorded contracts, whose events and errors a constructor can cause
+    #: the recorded contracts, used to decode events and errors that the constructor triggers in them
     known: tuple[ContractRecord, ...] = ()
     note: str = ""
 
 
 def decide_contract(wanted: WantedContract, running: RunningContracts) -> ContractProposal:
-    """Keep the contract if its name has this code with these arguments. Raises BevelError for an address without code."""
+    """Decide whether to keep the recorded contract, name an existing one, or create a new one.
+
+    A contract is kept if its code and arguments are unchanged. Raise BevelError if there is no code at the given
+    address.
+    """
     digest = hashlib.sha256(wanted.data.encode()).hexdigest()
     previous = running.records.get(wanted.name)
     if previous is not None and previous.digest == digest and previous.address in running.with_code:
@@ -54,7 +72,7 @@ def decide_contract(wanted: WantedContract, running: RunningContracts) -> Contra
             return ContractProposal("keep", previous)
     note = ""
     if previous is not None and previous.address != wanted.address:
-        note = f"The earlier contract of this name keeps its data at {previous.address}."
+        note = f"The previous contract with this name and its data remain at {previous.address}."
     record = ContractRecord(
         name=wanted.name, address="", abi=wanted.abi, genesis=running.genesis, block=0, digest=digest
     )

@@ -1,4 +1,4 @@
-"""Calls and transactions at one node of an organization, through its gateway or a forwarded port."""
+"""Send calls and transactions to one of an organization's nodes, through its gateway or a forwarded port."""
 
 from __future__ import annotations
 
@@ -24,16 +24,16 @@ from bevel_tui.records.objects import JsonView
 if TYPE_CHECKING:
     from eth_account.signers.local import LocalAccount
 
-#: seconds between two requests for a receipt
-_PAUSE = 0.5
-#: how often a transaction gets a new nonce, because other transactions of its account were faster
+#: seconds between polls for a receipt
+_POLL_SECONDS = 0.5
+#: how many times to try a transaction when others from the same account take its nonce first
 _ATTEMPTS = 10
-#: the most gas of one transaction since the fork Osaka (EIP-7825)
+#: the maximum gas per transaction since the Osaka fork (EIP-7825)
 _MAX_GAS = 2**24
 
 
 async def list_nodes(access: ContractAccess, organization: Organization) -> list[NodeAccess]:
-    """The nodes of an organization. Members come first, because validators are not meant for applications."""
+    """Return an organization's nodes, members first, because validators are not meant to serve applications."""
     nodes = [node for node in await access.nodes("json-rpc") if node.endpoint.organization == organization.name]
     return sorted(nodes, key=lambda node: not node.endpoint.release.startswith("member"))
 
@@ -42,9 +42,10 @@ async def list_nodes(access: ContractAccess, organization: Organization) -> list
 async def open_session(
     network: Network, access: ContractAccess, organization: Organization
 ) -> AsyncIterator[NodeSession]:
-    """A session with the first node of an organization that answers: by its public name, or else through the API server.
+    """Open a session with the first of an organization's nodes that responds.
 
-    Raises BevelError.
+    Public hostnames are tried first, and then port forwarding through the API server. Raise BevelError if no node
+    responds.
     """
     problems: list[str] = []
     nodes = await list_nodes(access, organization)
@@ -65,11 +66,16 @@ async def open_session(
                 continue
             yield NodeSession(network, access, allow_long_answers(node), *facts)
             return
-    raise BevelError(Code.LEDGER_UNREACHABLE, f"No node of {organization.name} responds.", details=tuple(problems))
+    raise BevelError(
+        Code.LEDGER_UNREACHABLE, f"None of {organization.name}'s nodes responded.", details=tuple(problems)
+    )
 
 
 async def forward_node(network: Network, access: ContractAccess, node: NodeAccess, stack: AsyncExitStack) -> NodeAccess:
-    """A node at a port of this machine, past the check of tokens. Its pod is the only one of its StatefulSet."""
+    """Forward a local port to a node's only pod, and return the node at that address.
+
+    The forwarded port goes directly to the node, so it needs no token.
+    """
     service, _, namespace = node.endpoint.service.rpartition(":")[0].partition(".")
     forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", HTTP_PORT)
     target = Target(
@@ -80,9 +86,10 @@ async def forward_node(network: Network, access: ContractAccess, node: NodeAcces
 
 @dataclass(frozen=True, slots=True)
 class NodeSession:
-    """A node that answers. `genesis` is the hash of its block 0.
+    """A connection to a responding node. `genesis` is the hash of its block 0.
 
-    All methods raise BevelError. A `message` has the fields ``from``, ``to``, ``data`` and ``value`` of JSON-RPC.
+    All methods raise BevelError on failure. A `message` has the JSON-RPC fields ``from``, ``to``, ``data`` and
+    ``value``.
     """
 
     network: Network
@@ -92,29 +99,29 @@ class NodeSession:
     genesis: str
 
     async def request(self, *requests: Request, abi: Abi | None = None) -> list[Any]:
-        """The results of the requests. `abi` explains a revert."""
+        """Send the requests as one batch and return their results. `abi` is used to decode revert reasons."""
         try:
-            answers = await send_batch(self.node, requests)
+            responses = await send_batch(self.node, requests)
         except ProbeError as error:
-            raise BevelError(Code.LEDGER_UNREACHABLE, f"Node {self._name} does not respond: {error.words}.") from None
-        for answer in answers:
-            if "result" not in answer:
-                raise self._describe_refusal(answer.part("error"), abi)
-        return [answer["result"] for answer in answers]
+            raise BevelError(Code.LEDGER_UNREACHABLE, f"Node {self._name} is not responding: {error.words}.") from None
+        for response in responses:
+            if "result" not in response:
+                raise self._describe_rejection(response.part("error"), abi)
+        return [response["result"] for response in responses]
 
     @property
     def _name(self) -> str:
-        return f"{self.node.endpoint.release} of {self.node.endpoint.organization}"
+        return f"{self.node.endpoint.organization}/{self.node.endpoint.release}"
 
-    def _describe_refusal(self, error: JsonView, abi: Abi | None) -> BevelError:
-        message = error.text("message")[:500] or "no answer"
+    def _describe_rejection(self, error: JsonView, abi: Abi | None) -> BevelError:
+        message = error.text("message")[:500] or "no reason given"
         data = error.text("data")
         if abi is not None and data.startswith("0x") and len(data) > 2:
-            return BevelError(Code.CONTRACT_REFUSED, f"The contract refused the call: {abi.describe_revert(data)}")
+            return BevelError(Code.CONTRACT_REFUSED, f"The contract rejected the call: {abi.describe_revert(data)}")
         if abi is not None and "revert" in message.lower():
-            return BevelError(Code.CONTRACT_REFUSED, "The contract refused the call without a reason.")
+            return BevelError(Code.CONTRACT_REFUSED, "The contract rejected the call without giving a reason.")
         remedy = self._choose_remedy(message, is_contract=abi is not None)
-        return BevelError(Code.CONTRACT_REFUSED, f"Node {self._name} refused the request: {message}", remedy=remedy)
+        return BevelError(Code.CONTRACT_REFUSED, f"Node {self._name} rejected the request: {message}", remedy=remedy)
 
     def _choose_remedy(self, message: str, *, is_contract: bool) -> str:
         if any(word in message.lower() for word in ("balance", "funds", "gas price")):
@@ -122,13 +129,13 @@ class NodeSession:
         if not is_contract:
             return "To test the nodes, run `bevel-tui check`."
         version = self.network.platform.evm_version if isinstance(self.network.platform, Besu) else "istanbul"
-        remedy = f"Nothing was sent. If the contract uses instructions that this chain lacks, compile it with `--evm-version {version}`."
+        remedy = f"Nothing was sent. If the contract uses opcodes that this chain does not support, compile it with `--evm-version {version}`."
         if version in FORKS[:-1]:
-            remedy += f" Or set `platform.evm_version: {FORKS[-1]}`, and deploy; the ledger stays."
+            remedy += f" Or set `platform.evm_version: {FORKS[-1]}` and deploy, which preserves the ledger."
         return remedy
 
     async def transact(self, account: LocalAccount, message: Mapping[str, str], abi: Abi) -> JsonView:
-        """Send a transaction, and return its receipt. Nothing is sent if the node predicts a failure."""
+        """Send a transaction and return its receipt. Nothing is sent if the node predicts that it would fail."""
         estimate, price, balance, block = await self.request(
             ("eth_estimateGas", [message]),
             ("eth_gasPrice", []),
@@ -137,13 +144,13 @@ class NodeSession:
             abi=abi,
         )
         gas = int(estimate, 16)
-        # the random part makes equal calls at the same moment different transactions
+        # the random part gives identical concurrent calls different transaction hashes
         gas_with_reserve = gas * 5 // 4 + secrets.randbelow(10_000)
         fields = {
             **{name: value for name, value in message.items() if name != "from"},
             "chainId": self.chain_id,
             "gas": max(gas, min(gas_with_reserve, _MAX_GAS, int(block["gasLimit"], 16))),
-            "gasPrice": int(price, 16) if int(balance, 16) else 0,  # nodes can propose a price although gas is free
+            "gasPrice": int(price, 16) if int(balance, 16) else 0,  # nodes may suggest a price even though gas is free
         }
         for _ in range(_ATTEMPTS):
             receipt = await self._send_once(account, fields)
@@ -151,17 +158,23 @@ class NodeSession:
                 continue
             if receipt.get("status") == "0x0":
                 reason = abi.describe_revert(receipt.text("revertReason") or "the node does not store the reason")
-                place = f"{receipt['transactionHash']} failed in block {int(receipt['blockNumber'], 16)}"
-                raise BevelError(Code.CONTRACT_REFUSED, f"Transaction {place}: {reason}")
+                block_number = int(receipt["blockNumber"], 16)
+                problem = f"Transaction {receipt['transactionHash']} failed in block {block_number}: {reason}"
+                raise BevelError(Code.CONTRACT_REFUSED, problem)
             return receipt
-        problem = f"Other transactions of account {account.address.lower()} were faster {_ATTEMPTS} times."
+        problem = (
+            f"Other transactions from account {account.address.lower()} took the nonce in all {_ATTEMPTS} attempts."
+        )
         raise BevelError(Code.CONTRACT_REFUSED, problem, remedy="Run the command again, or use another account.")
 
     async def _count_transactions(self, account: LocalAccount) -> int:
         return int((await self.request(("eth_getTransactionCount", [account.address, "pending"])))[0], 16)
 
     async def _send_once(self, account: LocalAccount, fields: Mapping[str, Any]) -> JsonView | None:
-        """The receipt. None if another transaction has taken the nonce, so that this one can never be executed."""
+        """Send a transaction with the next nonce and wait for its receipt.
+
+        Return None if another transaction took the nonce, in which case this one can never be executed.
+        """
         nonce = await self._count_transactions(account)
         signed = account.sign_transaction({**fields, "nonce": nonce})
         transaction = f"0x{bytes(signed.hash).hex()}"
@@ -172,10 +185,10 @@ class NodeSession:
                 if await self._count_transactions(account) > nonce:
                     return None
                 raise
-            # without an answer, the node may have received the transaction all the same
+            # the node may have received the transaction even though it did not respond
         times_replaced = 0
-        patience = max(60, 6 * read_settings(self.network).block_period)
-        for _ in range(int(patience / _PAUSE)):
+        timeout_seconds = max(60, 6 * read_settings(self.network).block_period)
+        for _ in range(int(timeout_seconds / _POLL_SECONDS)):
             try:
                 count, receipt = await self.request(
                     ("eth_getTransactionCount", [account.address, "latest"]),
@@ -187,11 +200,11 @@ class NodeSession:
             if isinstance(receipt, Mapping) and receipt.get("blockNumber"):
                 return JsonView(receipt)
             times_replaced = times_replaced + 1 if int(count, 16) > nonce else 0
-            if times_replaced > 3:  # a node may count a transaction a moment before it has the receipt
+            if times_replaced > 3:  # a node may advance the nonce shortly before the receipt is available
                 return None
-            await self.access.pause(_PAUSE)
+            await self.access.pause(_POLL_SECONDS)
         raise BevelError(
             Code.TIMEOUT,
             f"Transaction {transaction} was sent, but node {self._name} has not reported it in a block.",
-            remedy=f"It can still be executed. Before you send it again, look for it: bevel-tui ledger {transaction}",
+            remedy=f"It may still be executed. Check before you resend it: bevel-tui ledger {transaction}",
         )

@@ -1,1 +1,1 @@
-"""Reduced manifests of the charts that Besu and GoQuorum share."""
+"""Simplified manifests of the charts that Besu and GoQuorum have in common."""

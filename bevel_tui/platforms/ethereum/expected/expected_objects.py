@@ -1,5 +1,7 @@
-"""Common parts of the reduced manifests for the Besu and GoQuorum charts: images, names, addresses, Jobs, Services
-and routes."""
+"""Building blocks for the simplified manifests of the Besu and GoQuorum charts.
+
+They cover images, names, addresses, Jobs, Services and routes.
+"""
 
 from __future__ import annotations
 
@@ -24,15 +26,15 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT, NO_RPC_ROUTES
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartFile
 
-#: a patch of the node charts, and what the script of their hooks then calls to enter the node in the list of peers
+#: a patch for the node charts, and the shell function that the patched hook calls to add the node to the peer list
 PEERS_AT_ONCE = "ethereum-peers-at-once"
 ENTER_PEERS = "enter_list_of_peers"
-#: a patch of the node charts, and the milliseconds for which their Mappings then wait. Besu itself ends a request after
-#: this time, and so does Envoy if no data flows
+#: a patch for the node charts, and the Mapping timeout that it sets. Besu aborts a request after the same time, as does
+#: Envoy if the connection is idle
 ROUTE_TIMEOUT = "ethereum-route-timeout"
 ROUTE_TIMEOUT_MS = 300_000
 
-#: what Secret ``quorum-node-<release>-<namespace>-keys`` holds, in the order in which scripts pass it on
+#: the entries of the Secret ``quorum-node-<release>-<namespace>-keys``, in the order in which the scripts pass them
 QUORUM_KEYS = (
     "address",
     "nodekey",
@@ -46,19 +48,21 @@ QUORUM_KEYS = (
 
 @dataclass(frozen=True, slots=True)
 class ChartVariant:
-    """The differences between the two platforms' copies of the same charts. `name` is the prefix of their names and a
-    pod label."""
+    """The differences between Besu's and GoQuorum's copies of the same charts.
+
+    `name` is the prefix of the chart names, and is also used as a pod label.
+    """
 
     name: str
     #: images of the Tessera subchart
     tessera: str
     mysql: str
-    #: default name of the tls subchart's objects, which tls.nameOverride can replace
+    #: the default name of the tls subchart's objects, which tls.nameOverride can override
     tls_name: str
 
     @property
     def node(self) -> str:
-        """The node chart."""
+        """The name of the node chart."""
         return f"{self.name}-node"
 
 
@@ -67,12 +71,15 @@ QUORUM = ChartVariant("quorum", "quorumengineering/tessera:22.1.7", "mysql/mysql
 
 
 def tessera_name(release: str) -> str:
-    """The name of the objects of the Tessera subchart."""
+    """Return the name of the Tessera subchart's objects."""
     return whole_name("tessera", release)
 
 
 def enode_address(chart: Chart) -> str:
-    """The address with which other nodes connect to this one (besu-node and quorum-node, _helpers.tpl, enodeURL)."""
+    """Return the address at which other nodes reach this node.
+
+    This mirrors ``enodeURL`` in the _helpers.tpl of besu-node and quorum-node.
+    """
     if chart.proxy == "ambassador":
         return f"{chart.release}.{chart.suffix}:{chart.value('global.proxy.p2p', 15010)}"
     name = whole_name(chart.step.chart, chart.release)
@@ -81,8 +88,10 @@ def enode_address(chart: Chart) -> str:
 
 
 def tessera_url(chart: Chart) -> str:
-    """The URL with which other transaction managers connect to this one (_helpers.tpl of the Tessera charts,
-    tesseraURL)."""
+    """Return the URL at which other transaction managers reach this Tessera node.
+
+    This mirrors ``tesseraURL`` in the _helpers.tpl of the Tessera charts.
+    """
     scheme = "https" if chart.text("tessera.tessera.tlsMode", "STRICT") == "STRICT" else "http"
     if chart.proxy == "ambassador":
         return f"{scheme}://{chart.release}.{chart.suffix}:{chart.value('global.proxy.tmport', 443)}"
@@ -101,9 +110,12 @@ def genesis(
     removed: Sequence[str],
     volumes: Sequence[MutableObject] = (),
 ) -> list[MutableObject]:
-    """The objects of the first release in a namespace. `handed` are the ConfigMaps of a secondary genesis. `removed`
-    are those that the clean-up deletes with settings.removeGenesisOnDelete. `volumes` are the Job's volumes in
-    addition to the Vault script's."""
+    """Build the objects of the genesis chart, the first release in a namespace.
+
+    `handed` are the ConfigMaps of a secondary genesis. `removed` are the ConfigMaps that the cleanup hook deletes if
+    ``settings.removeGenesisOnDelete`` is set. `volumes` are the Job's volumes, apart from the one with the Vault
+    script.
+    """
     namespace = chart.namespace
     objects = shared_charts.first_of_namespace(chart)
     if chart.on("settings.secondaryGenesis"):
@@ -137,7 +149,7 @@ def _mount_vault_script(chart: Chart) -> dict[str, str]:
 
 
 def genesis_tool(chart: Chart, *options: str) -> str:
-    """The command that creates the genesis and keys. `options` are specific to the platform."""
+    """Return the command that creates the genesis and keys. `options` are the platform-specific arguments."""
     raw = "rawGenesisConfig.genesis"
     algorithm = f"{raw}.config.algorithm"
     count = chart.value("rawGenesisConfig.blockchain.nodes.count", 4)
@@ -163,19 +175,19 @@ def genesis_tool(chart: Chart, *options: str) -> str:
 
 
 def label_hook(chart: Chart, phase: HookPhase) -> dict[str, str]:
-    """The labels of a hook of a node or of its Tessera."""
+    """Return the labels for a node or Tessera hook."""
     return {"app.kubernetes.io/name": f"{phase}-hook", "app.kubernetes.io/instance": chart.release}
 
 
 def key_container(chart: Chart, name: str, script: Sequence[str]) -> MutableObject:
-    """The container that creates the keys of a node or of its Tessera."""
+    """Build the container that generates the keys for a node or its Tessera."""
     return manifest_builders.container(
         f"{name}-keygen", HOOKS_IMAGE, script=script, env=list_vault_variables(chart), mounts=_mount_vault_script(chart)
     )
 
 
 def key_hook(chart: Chart, name: str, script: Sequence[str]) -> MutableObject:
-    """The pre-install hook of a node."""
+    """Build a node's pre-install hook, which generates its keys."""
     return build_job(
         chart,
         f"{name}-pre-install-hook",
@@ -189,19 +201,19 @@ def key_hook(chart: Chart, name: str, script: Sequence[str]) -> MutableObject:
 
 
 def cleanup_hook(chart: Chart, name: str, script: Sequence[str], pull_secret: str | None) -> MutableObject:
-    """The pre-delete hook of a node or of its Tessera."""
+    """Build the pre-delete hook for a node or its Tessera."""
     container = manifest_builders.container(f"{name}-cleanup", HOOKS_IMAGE, script=script)
     labels = label_hook(chart, "pre-delete")
     return build_job(chart, f"{name}-pre-delete-hook", labels, container, hook="pre-delete", pull_secret=pull_secret)
 
 
 def has_proxy(chart: Chart) -> bool:
-    """Whether the node's pod has the container of `rpc_interfaces`."""
+    """Return whether the node's pod has the RPC proxy container (see `rpc_interfaces`)."""
     return RPC_PROXY in chart.step.patches or TOKEN_PROXY in chart.step.patches
 
 
 def service(chart: Chart, name: str) -> MutableObject:
-    """The Service of a node."""
+    """Build a node's Service."""
     proxy_ports = rpc_interfaces.list_proxy_ports(with_token=TOKEN_PROXY in chart.step.patches)
     return manifest_builders.service(
         name,
@@ -222,7 +234,7 @@ def service(chart: Chart, name: str) -> MutableObject:
 def node_set(
     chart: Chart, variant: ChartVariant, name: str, container: MutableObject, volumes: Sequence[MutableObject]
 ) -> MutableObject:
-    """The StatefulSet of a node. For some providers, an init container corrects the volume's permissions."""
+    """Build a node's StatefulSet. On some providers, an init container fixes the volume's permissions."""
     release = chart.release
     namespace = chart.namespace
     fix = chart.text("global.cluster.provider", "aws") in chart.value("volumePermissionsFix", ["minikube", "aws"])
@@ -247,13 +259,13 @@ def node_set(
 
 
 def mapping(chart: Chart, name: str, spec: Object) -> MutableObject:
-    """A route for HTTP to all paths of a host."""
+    """Build a Mapping that routes HTTP requests for all paths of a host."""
     timeout = {"timeout_ms": ROUTE_TIMEOUT_MS} if ROUTE_TIMEOUT in chart.step.patches else {}
     return manifest_builders.ambassador("Mapping", name, chart.namespace, {**spec, **timeout})
 
 
 def rpc_mappings(chart: Chart, name: str, spec: Object) -> list[MutableObject]:
-    """The chart's Mapping for JSON-RPC or WebSocket as the patches leave it."""
+    """Build the JSON-RPC or WebSocket Mapping, taking into account the patches that remove or redirect it."""
     if NO_RPC_ROUTES in chart.step.patches:
         return []
     if TOKEN_PROXY in chart.step.patches:
@@ -262,7 +274,7 @@ def rpc_mappings(chart: Chart, name: str, spec: Object) -> list[MutableObject]:
 
 
 def routes(chart: Chart, name: str) -> list[MutableObject]:
-    """The routes of a node behind Ambassador: raw TCP for devp2p, and a host for JSON-RPC."""
+    """Build a node's Ambassador routes: raw TCP for devp2p, and a host for JSON-RPC."""
     if chart.proxy != "ambassador":
         return []
     release = chart.release

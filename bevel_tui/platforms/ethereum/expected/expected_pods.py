@@ -1,7 +1,7 @@
-"""The behaviour of the pods in Bevel's Besu and GoQuorum charts (v1.3.0, chart versions 1.1.0).
+"""How the pods of Bevel's Besu and GoQuorum charts (v1.3.0, chart version 1.1.0) are expected to behave.
 
-The charts of the two platforms are mostly equal; the caller provides the differences. `seconds` are nominal: long
-enough to show the order of events, short enough for a rehearsal.
+The two platforms' charts are nearly identical, and the caller supplies the differences. The durations are nominal: long
+enough to show the order of events, but short enough for a sandbox run.
 """
 
 from __future__ import annotations
@@ -28,8 +28,8 @@ from bevel_tui.records.pod_behaviour import (
 VERSION = "1.1.0"
 
 
-#: The private transaction manager of a member, alias tessera. Both platforms share these entries, because their
-#: charts are equal and the sandbox searches all tables.
+#: A member's private transaction manager (subchart alias tessera). Both platforms share these entries, because their
+#: charts are identical and the sandbox searches all tables.
 TESSERA = (
     job_container(r"tessera-{release}-pre-install-hook", r"tessera-.+-keygen", 0.8, "tessera-keys"),
     job_container(r"tessera-{release}-pre-delete-hook", r"tessera-.+-cleanup", 0.3, "tessera-cleanup"),
@@ -48,8 +48,8 @@ TESSERA = (
 )
 
 
-#: Certificates, alias tls. The objects have fixed names, so a namespace has only one set. Both platforms share these
-#: entries, because their charts are equal and the sandbox searches all tables.
+#: The certificate subchart (alias tls). Its objects have fixed names, so there is only one set per namespace. Both
+#: platforms share these entries, because their charts are identical and the sandbox searches all tables.
 TLS = (
     init_container(r"tls", r"init-check-certificates", 0.2, kind="Job"),
     job_container(r"tls", r"generate-certs", 0.8, "tls-certs"),
@@ -57,8 +57,8 @@ TLS = (
 )
 
 
-#: A new block, not one from a synchronization. Besu logs those with another text [BftBesuControllerBuilder], and
-#: GoQuorum logs their age [core/blockchain_insert.go].
+#: Matches a newly created block, but not one imported while syncing. Besu logs those with a different message
+#: [BftBesuControllerBuilder], and GoQuorum logs their age [core/blockchain_insert.go].
 CONSENSUS = Consensus(
     r"(?!.*\bage=).*(?:\b(?:[Pp]roduced|[Ii]mported)\b.*(?:#|\bnumber=)[\d,]+|Successfully sealed new block).*",
     "INFO | Imported #12 / 0 tx / 0 pending / 0 (0.0%) gas / (0x1f2e)",
@@ -66,11 +66,11 @@ CONSENSUS = Consensus(
 
 
 def charts(name: str, *, container: str, further: tuple[Behaviour, ...] = ()) -> dict[str, ChartBehaviour]:
-    """The tables of the genesis and node charts of `name` (besu, quorum).
+    """Return the pod behaviours of the genesis and node charts for the platform `name` (besu or quorum).
 
-    The programs of Jobs are called ``<name>-genesis``, ``-node-keys``, ``-node-cleanup``, ``-genesis-cleanup``.
-    `container` is the pattern for the node's container, whose start ``<name>-node`` simulates. `further` are
-    containers that only this platform's charts have.
+    The Jobs are simulated by the sandbox programs ``<name>-genesis``, ``-node-keys``, ``-node-cleanup`` and
+    ``-genesis-cleanup``. `container` is the name pattern of the node's container, whose startup ``<name>-node``
+    simulates. `further` lists the containers that only this platform's charts have.
     """
     node = rf"{name}-node-(?P<release>.+)"
     return {

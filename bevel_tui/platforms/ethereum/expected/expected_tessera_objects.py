@@ -1,4 +1,4 @@
-"""Reduced manifests of the subcharts for Tessera and certificates."""
+"""Simplified manifests of the Tessera and certificate subcharts."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES
 from bevel_tui.platforms.ethereum.rpc_interfaces import PRIVATE_DATABASE
 from bevel_tui.records.objects import MutableObject
 
-#: the numbers of members with transaction managers: from 0 (GoQuorum) or 1 (Besu) to 9
+#: the numbers that members with a transaction manager can have: from 0 (GoQuorum) or 1 (Besu) to 9
 MEMBER_NUMBERS = range(10)
 
 #: patches for GoQuorum's charts
@@ -43,7 +43,7 @@ THIRD_PARTY_PORT = 9080
 
 
 def render_subcharts(chart: Chart, variant: ChartVariant) -> Iterator[MutableObject]:
-    """The objects of the subcharts that a node's values enable."""
+    """Yield the objects of the subcharts that are enabled in a node's values."""
     if chart.on("tessera.enabled"):
         yield from _make_tessera(chart, variant)
     if chart.on("tls.enabled"):
@@ -64,19 +64,19 @@ def _make_tessera(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
         manifest_builders.claim(claim, storage_class=f"storage-{chart.release}", size=chart.text(path, "1Gi"))
         for claim, path in (("data", "tessera.storage.size"), ("data-mysql", "tessera.storage.dbSize"))
     ]
-    config = {"tessera-config.json.tmpl": _tessera_config(chart, variant)}
-    pod = _tessera_pod(chart, variant, name, port)
+    config = {"tessera-config.json.tmpl": _make_tessera_config(chart, variant)}
+    pod = _make_tessera_pod(chart, variant, name, port)
     return [
         *([shared_charts.storage_class(chart)] if chart.on("tessera.storage.enabled", True) else []),
         manifest_builders.config_map(f"{name}-tessera-config", namespace, config),
-        *_tessera_hooks(chart, name),
+        *_make_tessera_hooks(chart, name),
         manifest_builders.service(name, namespace, selector=build_selector(chart, name), ports=ports),
         manifest_builders.stateful_set(name, namespace, pod, service=name, claims=claims),
-        *_tessera_routes(chart, name, port),
+        *_make_tessera_routes(chart, name, port),
     ]
 
 
-def _tessera_pod(chart: Chart, variant: ChartVariant, name: str, port: int) -> MutableObject:
+def _make_tessera_pod(chart: Chart, variant: ChartVariant, name: str, port: int) -> MutableObject:
     pod_labels = manifest_builders.labels(
         chart.release, chart.namespace, name="tessera-statefulset", component=variant.name, part_of=name, app=name
     )
@@ -119,7 +119,7 @@ def _tessera_pod(chart: Chart, variant: ChartVariant, name: str, port: int) -> M
     )
 
 
-def _tessera_config(chart: Chart, variant: ChartVariant) -> str:
+def _make_tessera_config(chart: Chart, variant: ChartVariant) -> str:
     has_password = variant is BESU and PRIVATE_DATABASE not in chart.step.patches
     password = chart.text("tessera.tessera.password", "password") if has_password else ""
     mode = "" if TESSERA_MODE in chart.step.patches else '"mode": "orion", '
@@ -132,7 +132,7 @@ def _tessera_config(chart: Chart, variant: ChartVariant) -> str:
     )
 
 
-def _tessera_hooks(chart: Chart, name: str) -> list[MutableObject]:
+def _make_tessera_hooks(chart: Chart, name: str) -> list[MutableObject]:
     cleanup = [f'jq --arg NEEDLE "{chart.release}"']
     if chart.on("tessera.tessera.removeKeysOnDelete", True):
         cleanup.append(f"deleteSecret {name}-keys")
@@ -151,7 +151,7 @@ def _tessera_hooks(chart: Chart, name: str) -> list[MutableObject]:
     ]
 
 
-def _tessera_routes(chart: Chart, name: str, port: int) -> list[MutableObject]:
+def _make_tessera_routes(chart: Chart, name: str, port: int) -> list[MutableObject]:
     if chart.proxy != "ambassador":
         return []
     host = f"{chart.release}.{chart.suffix}"
@@ -167,8 +167,8 @@ def _tessera_routes(chart: Chart, name: str, port: int) -> list[MutableObject]:
 # ---------------------------------------------------------------- (besu|quorum)-tlscert-gen, alias tls
 
 
-def _member_names(chart: Chart) -> Iterator[str]:
-    """The lines that patch `certificate_names` adds."""
+def _list_member_dns_names(chart: Chart) -> Iterator[str]:
+    """Yield the DNS name lines that the `certificate_names` patch adds."""
     prefix = chart.release.rstrip("0123456789")
     for number in MEMBER_NUMBERS:
         yield f"DNS.{4 + 2 * number} = {prefix}{number}.{chart.suffix}"
@@ -176,23 +176,23 @@ def _member_names(chart: Chart) -> Iterator[str]:
 
 
 def _make_certificates(chart: Chart, variant: ChartVariant) -> list[MutableObject]:
-    """GoQuorum's charts use this subchart only with Vault."""
+    """Build the objects of the certificate subchart, which GoQuorum's charts only use with Vault."""
     release = chart.release
     namespace = chart.namespace
     name = chart.text("tls.nameOverride", variant.tls_name)
-    ours = variant is BESU or TLS_HOST in chart.step.patches
+    uses_release_host = variant is BESU or TLS_HOST in chart.step.patches
     script = [
         "DNS.1 = ${EXTERNAL_URL}",
         f"DNS.2 = {whole_name('tls', release)}.{namespace}",
         f"DNS.3 = tessera-{release}.{namespace}",
-        *(_member_names(chart) if CERTIFICATE_NAMES in chart.step.patches else ()),
+        *(_list_member_dns_names(chart) if CERTIFICATE_NAMES in chart.step.patches else ()),
         f"kubectl create secret tls --namespace {namespace} {name}-tls-certs",
     ]
     environment = {
         **chart.vault_env,
         "TM_TLS_ENABLED": chart.text("tls.settings.tmTls", "true"),
         "CERT_SUBJECT": chart.text("tls.settings.certSubject", "CN=DLT Root CA,OU=DLT,O=DLT,L=London,C=GB"),
-        "EXTERNAL_URL": f"{release if ours else name}.{chart.suffix}",
+        "EXTERNAL_URL": f"{release if uses_release_host else name}.{chart.suffix}",
         "COMPONENT_NS": namespace,
     }
     image = shared_charts.ALPINE

@@ -1,1 +1,1 @@
-"""Reading of the blocks of Besu and GoQuorum, through the gateways or from pods."""
+"""Read blocks from Besu and GoQuorum nodes, either through the gateways or from inside a pod."""

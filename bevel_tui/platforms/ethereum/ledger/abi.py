@@ -1,6 +1,6 @@
-"""Calls, results, events and errors of contracts, according to their ABI (Solidity, contract ABI specification). Pure.
+"""Encode and decode contract calls, results, events and errors according to Solidity's ABI specification (no I/O).
 
-eth-abi encodes and decodes. This module converts between its values and JSON data, in which bytes are hexadecimal digits and
+eth-abi does the actual encoding. This module converts between its values and JSON data, where bytes are hex strings and
 structs are objects.
 """
 
@@ -28,12 +28,12 @@ _PANICS = {
     0x21: "invalid value for an enum",
     0x31: "pop() of an empty array",
     0x32: "index out of range",
-    0x41: "too much memory",
+    0x41: "too much memory allocated",
 }
 
 
 def format_type(parameter: Entry) -> str:
-    """The type of a parameter as in a signature. A struct is the list of its types."""
+    """Return a parameter's type as it appears in a signature, where a struct is the tuple of its field types."""
     kind = str(parameter["type"])
     if kind.startswith("tuple"):
         return f"({','.join(map(format_type, parameter['components']))}){kind.removeprefix('tuple')}"
@@ -41,34 +41,40 @@ def format_type(parameter: Entry) -> str:
 
 
 def format_signature(entry: Entry) -> str:
-    """For example ``transfer(address,uint256)``."""
+    """Return the signature of an ABI entry, such as ``transfer(address,uint256)``."""
     return f"{entry['name']}({','.join(map(format_type, entry.get('inputs', ())))})"
 
 
 def describe_parameters(entry: Entry) -> tuple[str, ...]:
-    """Type and name of each parameter, such as ``uint256 amount``."""
+    """Return the type and name of each parameter, such as ``uint256 amount``."""
     return tuple(f"{format_type(item)} {item.get('name', '')}".strip() for item in entry.get("inputs", ()))
 
 
 def hash_signature(entry: Entry) -> bytes:
-    """The first topic of an event. Its first four bytes are the selector of a function or an error."""
+    """Return the Keccak hash of an entry's signature.
+
+    For an event, this is its first topic. For a function or error, the first four bytes are its selector.
+    """
     from eth_hash.auto import keccak
 
     return keccak(format_signature(entry).encode())
 
 
 def parse_hex(text: object) -> bytes:
-    """Bytes from hexadecimal digits, with or without ``0x``. Raises ValueError."""
+    """Convert a hex string, with or without ``0x``, to bytes. Raise ValueError if it is invalid."""
     return bytes.fromhex(str(text).removeprefix("0x"))
 
 
 def encode_arguments(entry: Entry, arguments: Sequence[str]) -> bytes:
-    """Encode arguments as typed on a command line. Arrays and structs are JSON. Raises ValueError with a sentence for users."""
+    """ABI-encode command-line arguments, in which arrays and structs are written as JSON.
+
+    Raise ValueError with a user-facing message if they do not match the parameters.
+    """
     from eth_abi.abi import encode
 
     parameters = entry.get("inputs", ())
     if len(arguments) != len(parameters):
-        raise ValueError(f"the number of arguments must be {len(parameters)}, not {len(arguments)}")
+        raise ValueError(f"expected {len(parameters)}, but got {len(arguments)}")
     values = []
     for number, (parameter, text) in enumerate(zip(parameters, arguments, strict=True), 1):
         try:
@@ -79,7 +85,10 @@ def encode_arguments(entry: Entry, arguments: Sequence[str]) -> bytes:
 
 
 def _convert_value(parameter: Entry, value: object) -> object:
-    """The value for eth-abi from a text, or from a part of a JSON argument. Raises ValueError."""
+    """Convert an argument, or part of a JSON argument, to the value eth-abi expects.
+
+    Raise ValueError if it is invalid.
+    """
     from eth_abi.abi import is_encodable
 
     kind = str(parameter["type"])
@@ -89,7 +98,7 @@ def _convert_value(parameter: Entry, value: object) -> object:
         components = parameter["components"]
         items = _parse_list(value, [component.get("name", "") for component in components])
         if len(items) != len(components):
-            raise ValueError(f"the struct needs {len(components)} values")
+            raise ValueError(f"the struct must have {len(components)} values")
         converted = [_convert_value(component, item) for component, item in zip(components, items, strict=True)]
     else:
         converted = _convert_text(kind, value if isinstance(value, str) else json.dumps(value))
@@ -101,40 +110,39 @@ def _convert_value(parameter: Entry, value: object) -> object:
 def _convert_text(kind: str, text: str) -> object:
     if kind.startswith(("uint", "int")):
         if not re.fullmatch(r"-?(0x[0-9a-fA-F]{1,64}|[0-9]{1,78})", text):
-            raise ValueError(f"{text[:100]!r} is not a whole number")
+            raise ValueError(f"{text[:100]!r} is not an integer")
         return int(text, 16 if "x" in text else 10)
     if kind == "bool":
         if text not in ("true", "false"):
-            raise ValueError(f"{text[:100]!r} is neither true nor false")
+            raise ValueError(f"{text[:100]!r} must be true or false")
         return text == "true"
     if kind.startswith("bytes"):
         size = kind.removeprefix("bytes")
         if not re.fullmatch(f"0x([0-9a-fA-F]{{2}}){{{size or '0,'}}}", text):
-            raise ValueError(f"it needs 0x and {2 * int(size) if size else 'an even number of'} hexadecimal digits")
+            count = 2 * int(size) if size else "an even number of"
+            raise ValueError(f"expected 0x followed by {count} hexadecimal digits")
         return parse_hex(text)
     if kind == "address":
         from eth_utils.address import is_checksum_address
 
         if not re.fullmatch(r"0x([0-9a-f]{40}|[0-9A-F]{40})", text) and not is_checksum_address(text):
-            raise ValueError(
-                "it needs 0x and 40 hexadecimal digits, whose capital letters match the address's checksum"
-            )
+            raise ValueError("expected 0x followed by 40 hexadecimal digits, with a valid checksum if in mixed case")
     text.encode()  # a command line can contain bytes that are not UTF-8
     return text
 
 
 def _parse_list(value: object, names: Sequence[str]) -> list[object]:
-    """The items of a JSON array, or of an object with exactly these `names`."""
+    """Return the items of a JSON array, or the values of a JSON object whose keys are exactly `names`."""
     try:
         parsed = json.loads(value) if isinstance(value, str) else value
     except (ValueError, RecursionError):
         parsed = None
     if names and isinstance(parsed, dict):
         if set(parsed) != set(names):
-            raise ValueError(f"the struct has the fields {', '.join(names)}")
+            raise ValueError(f"the struct must have exactly the fields {', '.join(names)}")
         return [parsed[name] for name in names]
     if not isinstance(parsed, list):
-        raise ValueError("it needs a JSON array, such as '[1, \"two\"]'")
+        raise ValueError("expected a JSON array, such as '[1, \"two\"]'")
     return parsed
 
 
@@ -143,7 +151,7 @@ def _element_of(array: Entry) -> Entry:
 
 
 def decode_values(parameters: Sequence[Entry], data: bytes) -> list[Any]:
-    """The encoded values as JSON data. Raises ValueError if the data does not match the parameters."""
+    """Decode ABI-encoded values into JSON data. Raise ValueError if the data does not match the parameters."""
     from eth_abi.abi import decode
     from eth_abi.exceptions import DecodingError
 
@@ -168,25 +176,28 @@ def _to_json(parameter: Entry, value: Any) -> object:
 
 
 def name_values(parameters: Sequence[Entry], values: Sequence[object]) -> dict[str, object] | list[object]:
-    """The values by the names of their parameters, or as a list if one of them has no name."""
+    """Return the values keyed by parameter name, or as a list if any parameter is unnamed."""
     names = [str(parameter.get("name") or "") for parameter in parameters]
     return dict(zip(names, values, strict=True)) if all(names) else list(values)
 
 
 def format_call(name: str, values: Mapping[str, object] | Iterable[object]) -> str:
-    """An event or error in one line, such as ``Stored(id: a1, size: 5)``."""
+    """Format an event or error on one line, such as ``Stored(id: a1, size: 5)``."""
     if isinstance(values, Mapping):
         return f"{name}({', '.join(f'{key}: {format_value(value)}' for key, value in values.items())})"
     return f"{name}({', '.join(map(format_value, values))})"
 
 
 def format_value(value: object) -> str:
-    """A decoded value in one line. A text has no quotes."""
+    """Format a decoded value on one line. Strings are not quoted."""
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
 class Abi:
-    """The functions, events and errors of one or more contracts, by their hashes. An earlier entry hides a later one."""
+    """An index of the functions, events and errors of one or more contracts, keyed by signature hash.
+
+    If two entries have the same hash, the first one takes precedence.
+    """
 
     def __init__(self, entries: Iterable[Entry]) -> None:
         self._entries: dict[tuple[str, bytes], list[Entry]] = {}
@@ -197,11 +208,17 @@ class Abi:
                 self._entries.setdefault((kind, digest if kind == "event" else digest[:4]), []).append(entry)
 
     def find_entry(self, kind: str, digest: bytes) -> Entry | None:
-        """The function or error with this selector, or the event with this first topic."""
+        """Return the function or error with this selector, or the event with this first topic.
+
+        Return None if unknown.
+        """
         return next(iter(self._entries.get((kind, digest), ())), None)
 
     def decode_event(self, topics: Sequence[str], data: str) -> ContractEvent | None:
-        """The event in a log. None if it is unknown. Indexed texts, arrays and structs appear as their hashes."""
+        """Decode the event in a log entry, or return None if it is unknown.
+
+        Indexed strings, arrays and structs appear as their hashes.
+        """
         for entry in self._entries.get(("event", parse_hex(topics[0])), ()) if topics else ():
             parameters = entry.get("inputs", ())
             indexed = [parameter for parameter in parameters if parameter.get("indexed")]
@@ -209,13 +226,13 @@ class Abi:
                 from_topics = iter([_decode_topic(*pair) for pair in zip(indexed, topics[1:], strict=True)])
                 from_data = iter(decode_values([p for p in parameters if not p.get("indexed")], parse_hex(data)))
             except ValueError:
-                continue  # events with one signature can index different parameters
+                continue  # events with the same signature may index different parameters
             values = [next(from_topics if parameter.get("indexed") else from_data) for parameter in parameters]
             return ContractEvent(name=entry["name"], values=name_values(parameters, values))
         return None
 
     def describe_revert(self, reason: str) -> str:
-        """The message, panic or custom error in the data of a revert. Unknown data stays as it is."""
+        """Decode the message, panic or custom error in revert data. Unrecognized data is returned unchanged."""
         try:
             data = parse_hex(reason)
             entry = self.find_entry("error", data[:4])

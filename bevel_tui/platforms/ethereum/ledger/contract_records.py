@@ -1,7 +1,7 @@
-"""The names, addresses and ABIs of deployed contracts, which the ledger itself does not store.
+"""Store the names, addresses and ABIs of deployed contracts, which the ledger itself does not keep.
 
-Each organization has a ConfigMap for each contract in its namespace. Backups therefore contain them, and a colleague with access
-to one cluster finds the same contracts.
+Each organization's namespace has one ConfigMap per contract. This way, backups include the records, and a colleague
+with access to just one cluster sees the same contracts.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 
-#: label of the ConfigMaps, with the contract's name
+#: the label on the ConfigMaps; its value is the contract's name
 LABEL = "bevel-tui.dev/contract"
 
 
@@ -29,15 +29,15 @@ class ContractRecord:
     address: str
     abi: Sequence[Entry]
     genesis: str
-    """The hash of block 0. A record can outlive its ledger."""
+    """The hash of block 0, which identifies the ledger, since a record can outlive it."""
     block: int
-    """The block of the deployment. Of two records with one name, the later one is valid."""
+    """The block in which the contract was deployed. If two records have the same name, the later one wins."""
     digest: str
-    """Identifies the code and the constructor's arguments."""
+    """A hash of the bytecode and the constructor arguments."""
 
 
 def build_config_map(record: ContractRecord, namespace: str) -> Object:
-    """The ConfigMap of a record."""
+    """Build the ConfigMap that stores a contract record."""
     return {
         "apiVersion": "v1",
         "kind": "ConfigMap",
@@ -53,7 +53,7 @@ def build_config_map(record: ContractRecord, namespace: str) -> Object:
 
 
 def _parse_config_map(config_map: Object) -> ContractRecord | None:
-    """None if somebody has damaged it."""
+    """Parse a contract record from its ConfigMap, or return None if it is malformed."""
     try:
         data = config_map["data"]
         abi = json.loads(data["abi"])
@@ -72,14 +72,17 @@ def _parse_config_map(config_map: Object) -> ContractRecord | None:
 
 
 def list_own_organizations(network: Network, access: LedgerAccess) -> list[Organization]:
-    """This operator's organizations in clusters that can be read."""
+    """Return this operator's organizations whose clusters are accessible."""
     return [o for o in network.organizations if o.managed and o.cluster in access.clusters]
 
 
 async def read_records(network: Network, access: LedgerAccess) -> list[ContractRecord]:
-    """The records in all own namespaces, the latest last. Raises BevelError if the user may read none of the namespaces."""
+    """Return the contract records from all of this operator's namespaces, oldest first.
+
+    Raise BevelError if none of the namespaces can be read.
+    """
     records: list[ContractRecord] = []
-    refusals: list[BevelError] = []
+    failures: list[BevelError] = []
     organizations = list_own_organizations(network, access)
     for organization in organizations:
         try:
@@ -87,9 +90,9 @@ async def read_records(network: Network, access: LedgerAccess) -> list[ContractR
                 organization.cluster, "ConfigMap", namespace_of(network, organization), LABEL
             )
         except BevelError as error:
-            refusals.append(error)
+            failures.append(error)
         else:
             records += [record for config_map in config_maps if (record := _parse_config_map(config_map))]
-    if refusals and len(refusals) == len(organizations):
-        raise refusals[0]
+    if failures and len(failures) == len(organizations):
+        raise failures[0]
     return sorted(records, key=lambda record: record.block)

@@ -1,4 +1,4 @@
-"""Blocks and transactions from the JSON of Ethereum nodes (Besu, GoQuorum). Pure."""
+"""Parse blocks and transactions from the JSON-RPC responses of Besu and GoQuorum nodes (no I/O)."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from bevel_tui.platforms.ethereum.signing import Item, decode, encode
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 from bevel_tui.records.objects import JsonView
 
-#: addresses to which markers of private transactions go (Besu: PrivacyParameters.java; GoQuorum: common/quorum.go)
+#: the addresses that privacy marker transactions are sent to (Besu: PrivacyParameters.java; GoQuorum: common/quorum.go)
 _MARKER_ADDRESSES = frozenset(f"0x{number:040x}" for number in (0x7A, 0x7D, 0x7E))
-#: `v` of GoQuorum's private transactions (core/types/quorum_signing.go)
+#: the `v` values of GoQuorum's private transactions (core/types/quorum_signing.go)
 _PRIVATE_V = frozenset({37, 38})
-#: characters of a transaction's input that are shown
+#: how many characters of a transaction's input to show
 _SHOWN_INPUT = 1000
 
 
 def parse_quantity(value: object) -> int:
-    """Parse a JSON-RPC quantity ("0x1a"). Raises ValueError."""
+    """Parse a JSON-RPC quantity such as "0x1a". Raise ValueError if it is invalid."""
     return int(str(value), 16)
 
 
@@ -28,7 +28,7 @@ class _RpcObject(JsonView):
     """A block, a transaction or a receipt."""
 
     def quantity(self, name: str) -> int:
-        """An optional quantity, which is 0 by default."""
+        """Return the quantity in the field `name`, or 0 if it is missing."""
         return parse_quantity(self.get(name) or "0x0")
 
 
@@ -39,9 +39,9 @@ def parse_transaction(
     quorum: bool,
     known: KnownContracts | None = None,
 ) -> LedgerTransaction:
-    """A transaction with its receipt, if the node has answered for it. `quorum`: the node is GoQuorum.
+    """Parse a transaction and, if available, its receipt. `quorum` is true if the node runs GoQuorum.
 
-    Raises ValueError, KeyError or TypeError for other JSON.
+    Raise ValueError, KeyError or TypeError if the JSON is malformed.
     """
     known = known or KnownContracts()
     transaction = _RpcObject(document)
@@ -75,7 +75,7 @@ def parse_transaction(
 def _describe_purpose(
     transaction: _RpcObject, known: KnownContracts, *, is_private: bool
 ) -> tuple[str, dict[str, DetailValue]]:
-    """The kind of a transaction, and the details that only this kind has."""
+    """Return the kind of a transaction and the details specific to that kind."""
     receiver = transaction.text("to")
     data = transaction.text("input") or "0x"
     if is_private:
@@ -126,7 +126,7 @@ def _describe_log(log: JsonView, known: KnownContracts) -> str:
 
 
 def list_contract_addresses(transactions: Iterable[object], receipts: Iterable[Mapping[str, object]]) -> Iterator[str]:
-    """The contracts that transactions call or create."""
+    """Yield the addresses of the contracts that the transactions call or create."""
     for transaction in transactions:
         if isinstance(transaction, Mapping) and transaction.get("to") and len(transaction.get("input") or "") >= 10:
             yield str(transaction["to"])
@@ -134,7 +134,7 @@ def list_contract_addresses(transactions: Iterable[object], receipts: Iterable[M
 
 
 def _format_value(wei: int) -> str:
-    """An amount in wei, from a thousandth of an ether on in ether."""
+    """Format an amount in wei, or in ether if it is at least 0.001 ether."""
     if wei < 10**15:
         return f"{wei} wei"
     return f"{(Decimal(wei) / 10**18).normalize():f} ether"
@@ -149,9 +149,9 @@ def parse_block(
     organization: str = "",
     known: KnownContracts | None = None,
 ) -> LedgerBlock:
-    """A block whose transactions are complete or only hashes. `receipts` are by hash of the transaction.
+    """Parse a block that lists either full transactions or only their hashes.
 
-    Raises ValueError, KeyError or TypeError for other JSON.
+    `receipts` is keyed by transaction hash. Raise ValueError, KeyError or TypeError if the JSON is malformed.
     """
     known = known or KnownContracts()
     block = _RpcObject(document)
@@ -178,7 +178,10 @@ def parse_block(
 
 
 def recover_clique_signer(header: Mapping[str, object]) -> str:
-    """The address that sealed a Clique block (EIP-225). Raises ValueError, KeyError or TypeError for other headers."""
+    """Return the address that sealed a Clique block (EIP-225).
+
+    Raise ValueError, KeyError or TypeError if the header is not a valid Clique header.
+    """
     extra = parse_hex(header["extraData"])
     if len(extra) < 32 + 65:
         raise ValueError("the header has no seal")
@@ -186,10 +189,11 @@ def recover_clique_signer(header: Mapping[str, object]) -> str:
 
 
 def recover_istanbul_signer(header: Mapping[str, object]) -> str:
-    """The address that sealed a block of GoQuorum's IBFT. Empty if the header has no such seal.
+    """Return the address that sealed a GoQuorum IBFT block, or an empty string if the header has no such seal.
 
-    The method that names it belongs to the API for votes, which closed nodes do not publish. The seal signs the hash of
-    the header without any seals. [GoQuorum: consensus/istanbul/ibft/engine/engine.go, core/types/istanbul.go]
+    The RPC method for this is part of the voting API, which closed nodes do not expose. The seal is a signature over
+    the hash of the header with all seals removed. [GoQuorum: consensus/istanbul/ibft/engine/engine.go,
+    core/types/istanbul.go]
     """
     from eth_hash.auto import keccak
 
@@ -204,7 +208,7 @@ def recover_istanbul_signer(header: Mapping[str, object]) -> str:
 
 
 def _encode_header(header: Mapping[str, object], extra: bytes) -> bytes:
-    """The header in RLP, with `extra` instead of its own extra data."""
+    """RLP-encode a header, with its extra data replaced by `extra`."""
     names = ("parentHash", "sha3Uncles", "miner", "stateRoot", "transactionsRoot", "receiptsRoot", "logsBloom")
     numbers = ("difficulty", "number", "gasLimit", "gasUsed", "timestamp")
     fields: list[Item] = [parse_hex(header[name]) for name in names]

@@ -1,4 +1,4 @@
-"""Names and arguments of the methods and events in transactions: those of recorded contracts, and well-known ones."""
+"""Decode the method calls and events in transactions, using the ABIs of recorded contracts and common standards."""
 
 from __future__ import annotations
 
@@ -77,7 +77,11 @@ _EVENTS = (
 
 @cache
 def _list_well_known() -> tuple[Entry, ...]:
-    """Their ABI. These events index their first parameters; how many depends on the standard."""
+    """Return ABI entries for the well-known methods and events.
+
+    The standards differ in how many of an event's leading parameters are indexed, so there is one entry for each
+    possibility.
+    """
     entries: list[Entry] = []
     for signature in (*_METHODS, *_EVENTS):
         name, _, parameters = signature.rstrip(")").partition("(")
@@ -90,31 +94,37 @@ def _list_well_known() -> tuple[Entry, ...]:
 
 
 class KnownContracts:
-    """What is known about the contracts of a ledger."""
+    """Looks up the names and ABIs of a ledger's contracts by address."""
 
     def __init__(self, records: Sequence[ContractRecord] = ()) -> None:
-        self._asked: set[str] = set()
-        self._take(records)
+        self._looked_up: set[str] = set()
+        self._set_records(records)
 
-    def _take(self, records: Sequence[ContractRecord]) -> None:
+    def _set_records(self, records: Sequence[ContractRecord]) -> None:
         self._records = {record.address: record for record in records}
         self._abis: dict[str, Abi] = {}
 
     async def look_up(self, network: Network, access: LedgerAccess, addresses: Iterable[str]) -> None:
-        """Read the records again if one of these contracts is new. Without the permission, only well-known names appear."""
-        new_addresses = {address.lower() for address in addresses} - self._asked - self._records.keys()
+        """Reload the contract records if any of `addresses` has not been seen before.
+
+        If the user cannot read the records, only well-known methods and events are decoded.
+        """
+        new_addresses = {address.lower() for address in addresses} - self._looked_up - self._records.keys()
         if new_addresses:
-            self._asked |= new_addresses
+            self._looked_up |= new_addresses
             with suppress(BevelError):
-                self._take(await read_records(network, access))
+                self._set_records(await read_records(network, access))
 
     def find_name(self, address: str) -> str:
-        """The recorded name of a contract, or empty."""
+        """Return the recorded name of the contract at `address`, or an empty string."""
         record = self._records.get(address.lower())
         return "" if record is None else record.name
 
     def find_abi(self, address: str) -> Abi:
-        """A contract's own entries, then all others: it can be a proxy, or pass on the errors of another contract."""
+        """Return the ABI of the contract at `address`, with all other known ABIs as a fallback.
+
+        The fallback is needed because the contract may be a proxy, or may propagate another contract's errors.
+        """
         name = address.lower() if address.lower() in self._records else ""
         if name not in self._abis:
             records = sorted(self._records.values(), key=lambda record: record.address != name)
@@ -122,9 +132,9 @@ class KnownContracts:
         return self._abis[name]
 
     def describe_call(self, address: str, data: str) -> tuple[str, tuple[str, ...]]:
-        """The signature of the method that a transaction's input calls, and its arguments.
+        """Return the signature and arguments of the method that a transaction's input calls.
 
-        An unknown method is its selector, such as ``0xa9059cbb``.
+        For an unknown method, return its selector instead, such as ``0xa9059cbb``.
         """
         entry = self.find_abi(address).find_entry("function", parse_hex(data[:10]))
         if entry is None:
@@ -140,8 +150,8 @@ class KnownContracts:
         )
 
     def describe_event(self, address: str, topics: Sequence[str], data: str) -> str:
-        """An event in one line."""
+        """Format an event on one line."""
         event = self.find_abi(address).decode_event(topics, data)
         if event is not None:
             return format_call(event.name, event.values)[:1000]
-        return f"event {topics[0]}" if topics else "event without a name"
+        return f"event {topics[0]}" if topics else "anonymous event"

@@ -1,4 +1,4 @@
-"""Read Ethereum nodes without a gateway, by a pod in each cluster (`ledger_script`)."""
+"""Read Ethereum nodes that have no gateway by running a pod in each cluster (see `ledger_script`)."""
 
 from __future__ import annotations
 
@@ -26,15 +26,18 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.shell import read_script
 
-#: an address in a block or a receipt that may be a contract
+#: matches the addresses in a block or receipt that may be contracts
 _CONTRACT = re.compile(r'"(?:to|contractAddress)": ?"(0x[0-9a-fA-F]{40})"')
 
 
 def follow_in_pods(
     network: Network, access: LedgerAccess, nodes: Sequence[NodeAccess], query: LedgerQuery, entry: str = ""
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """As `LedgerReader.follow`. With `entry`, the only block is the one with this number or hash, or with this
-    transaction. Raises PodUnavailable."""
+    """Yield node heights and blocks like `LedgerReader.follow`, but read them through pods.
+
+    If `entry` is given, only yield the block that has this number or hash, or that contains this transaction. Raise
+    PodUnavailable if a pod cannot be run.
+    """
     return follow_clusters(access, nodes, partial(_follow_cluster, network, access, query, entry, Proposers(network)))
 
 
@@ -53,7 +56,7 @@ async def _follow_cluster(
         **describe_query(query, entry),
     }
     known = KnownContracts()
-    report = _PodReport(nodes, proposers, known)
+    parser = _PodOutputParser(nodes, proposers, known)
     while True:
         command = build_command(network, nodes, ROLE, read_script(__file__, "ledger_script.sh"), environment)
         async with aclosing(read_texts(access, command)) as texts:
@@ -61,35 +64,38 @@ async def _follow_cluster(
                 if kind == "block":
                     environment["NEXT"] = str(int(argument) + 1)
                 await known.look_up(network, access, _CONTRACT.findall(text))
-                for read_entry in report.take(kind, argument, text):
+                for read_entry in parser.parse_message(kind, argument, text):
                     yield read_entry
         if not query.follow:
             return
-        # the pod has reached its time limit: another one goes on
+        # the pod has reached its time limit, so continue with a new one
 
 
-class _PodReport:
-    """Turns what the pod says into heights and blocks. A node's failure to send a block is the problem of its height."""
+class _PodOutputParser:
+    """Parses the reader pod's output into heights and blocks.
+
+    If a node fails to send a block, the error is reported in the `problem` of its height.
+    """
 
     def __init__(self, nodes: Sequence[NodeAccess], proposers: Proposers, known: KnownContracts) -> None:
         self._nodes = nodes
         self._proposers = proposers
         self._known = known
-        #: the last yielded height, by the index of the node
+        #: the most recently yielded height, by node index
         self._heights: dict[int, NodeHeight] = {}
-        #: the index of the node that sends blocks
-        self._front = 0
+        #: the index of the node that blocks are currently read from
+        self._source_index = 0
         self._receipts: list[str] = []
 
-    def take(self, kind: str, argument: str, text: str) -> Iterator[NodeHeight | LedgerBlock]:
-        """Yield what a text of the pod (`ledger_script`) completes."""
+    def parse_message(self, kind: str, argument: str, text: str) -> Iterator[NodeHeight | LedgerBlock]:
+        """Process one message from the pod (see `ledger_script`), and yield any height or block that it completes."""
         if kind == "height":
             self._heights[int(argument)] = make_height(self._nodes[int(argument)], text)
             yield self._heights[int(argument)]
         elif kind == "node":
             self._proposers.note_node(self._nodes[int(argument)].endpoint, _parse_result(text))
         elif kind == "front":
-            self._front = [node.endpoint.service for node in self._nodes].index(argument)
+            self._source_index = [node.endpoint.service for node in self._nodes].index(argument)
             self._receipts = []
         elif kind == "receipts":
             self._receipts.append(text)
@@ -103,38 +109,41 @@ class _PodReport:
         problem = ""
         try:
             for batch in self._receipts:
-                answers = _parse_json(batch)
-                if not isinstance(answers, list):
+                responses = _parse_json(batch)
+                if not isinstance(responses, list):
                     problem = f"the receipts of block {number} cannot be read: {_describe_failure(batch)}"
                     continue
                 receipts |= {
-                    receipt["transactionHash"]: receipt for answer in answers if (receipt := answer.get("result"))
+                    receipt["transactionHash"]: receipt for response in responses if (receipt := response.get("result"))
                 }
             block = self._proposers.build_block(_parse_result(text), receipts, self._known)
         except (ValueError, KeyError, TypeError, AttributeError):
-            problem = f"block {number} cannot be read: the answer is incomplete, or has an unknown format"
+            problem = f"block {number} cannot be read: the response is incomplete or in an unknown format"
         else:
             yield block
         yield from self._set_problem(problem)
 
     def _set_problem(self, problem: str) -> Iterator[NodeHeight]:
-        height = self._heights[self._front]
+        height = self._heights[self._source_index]
         if height.problem != problem:
-            self._heights[self._front] = replace(height, problem=problem)
-            yield self._heights[self._front]
+            self._heights[self._source_index] = replace(height, problem=problem)
+            yield self._heights[self._source_index]
 
 
 def _describe_failure(text: str) -> str:
-    """The reason in an answer without a result. The pod removes all white space, so an error is named by its code."""
-    answer = _parse_json(text)
-    if not isinstance(answer, dict):
-        return "the node did not send a complete answer"
-    error = answer.get("error")
+    """Explain why a response has no result.
+
+    Errors are identified by their code, because the pod strips all whitespace from the message.
+    """
+    response = _parse_json(text)
+    if not isinstance(response, dict):
+        return "the node sent an incomplete response"
+    error = response.get("error")
     return f"JSON-RPC error {error.get('code')}" if isinstance(error, dict) else "the node does not have it"
 
 
 def _parse_json(text: str) -> object:
-    """The JSON of an answer. None if the node did not answer."""
+    """Parse a response as JSON, or return None if it is empty or invalid."""
     try:
         return json.loads(text)
     except ValueError:
@@ -142,5 +151,5 @@ def _parse_json(text: str) -> object:
 
 
 def _parse_result(text: str) -> Any:
-    answer = _parse_json(text)
-    return answer.get("result") if isinstance(answer, dict) else None
+    response = _parse_json(text)
+    return response.get("result") if isinstance(response, dict) else None

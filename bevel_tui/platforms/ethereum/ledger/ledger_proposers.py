@@ -1,4 +1,4 @@
-"""Which validator proposed a block, by the address with which it signs. Pure."""
+"""Work out which validator proposed a block from its signing address (no I/O)."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from bevel_tui.records.steps import Endpoint
 
 
 class Proposers:
-    """The validators of a chain, as far as nodes have told their keys."""
+    """Maps signing addresses to validators, for the nodes that have reported their keys."""
 
     def __init__(self, network: Network) -> None:
         self._is_quorum = network.platform.type == "quorum"
@@ -28,11 +28,14 @@ class Proposers:
 
     @property
     def identity_method(self) -> str:
-        """The public method with which a node tells its key. GoQuorum's coinbase is that key's address (eth/backend.go)."""
+        """The public RPC method that returns a node's key or, in GoQuorum, the key's address (eth/backend.go)."""
         return "eth_coinbase" if self._is_quorum else "net_enode"
 
     def note_node(self, endpoint: Endpoint, identity: object) -> None:
-        """Take a node's answer to `identity_method`. Validators sign with the key in their enode."""
+        """Record a node's signing address from its response to `identity_method`.
+
+        Validators sign with the key in their enode URL.
+        """
         from eth_keys.datatypes import PublicKey
 
         match = re.match(r"enode://([0-9a-fA-F]{128})@", str(identity))
@@ -44,9 +47,9 @@ class Proposers:
     def build_block(
         self, block: Mapping[str, object], receipts: Mapping[str, Mapping[str, object]], known: KnownContracts
     ) -> LedgerBlock:
-        """The block with its proposer. `receipts` are by hash of the transaction.
+        """Parse a block and identify its proposer. `receipts` is keyed by transaction hash.
 
-        Raises ValueError, KeyError or TypeError for other JSON.
+        Raise ValueError, KeyError or TypeError if the JSON is malformed.
         """
         address = self._find_address(block)
         validator = self._validators.get(address)
@@ -60,10 +63,10 @@ class Proposers:
         )
 
     def _find_address(self, block: Mapping[str, object]) -> str:
-        """The address that proposed a block. Empty for the first block.
+        """Return the address that proposed a block, or an empty string for the genesis block and with raft.
 
-        With QBFT and IBFT 2.0 it is the header's coinbase (Besu: BftCoinbaseValidationRule; GoQuorum: qbft/engine). With
-        Clique and GoQuorum's IBFT that field holds a vote.
+        With QBFT and IBFT 2.0, this is the header's coinbase (Besu: BftCoinbaseValidationRule; GoQuorum: qbft/engine).
+        Clique and GoQuorum's IBFT use that field for votes instead.
         """
         if parse_quantity(block["number"]) == 0 or self._consensus == "raft":
             return ""

@@ -1,7 +1,7 @@
-"""Read the ledger of Besu and GoQuorum networks through their nodes' JSON-RPC.
+"""Read the ledger of a Besu or GoQuorum network through its nodes' JSON-RPC API.
 
-Each node announces its new blocks over its WebSocket. Where that is not reached, it is asked for its height every second.
-A node that cannot send a block reports that as the problem of its height, and another node is asked.
+Each node announces new blocks over its WebSocket. If that is unreachable, the node's height is polled every second
+instead. When a node fails to send a block, the error is reported with its height and another node is queried.
 """
 
 from __future__ import annotations
@@ -34,27 +34,27 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 
-#: seconds between two requests to a node without a WebSocket, and their number before another attempt to connect to it
-_PAUSE = 1.0
+#: seconds between polls of a node without a WebSocket, and how many polls to make before trying to reconnect
+_POLL_SECONDS = 1.0
 _POLLS = 30
-#: blocks in one request
-_BLOCKS = 10
-_CHECK = "To test the nodes and their gateways, run `bevel-tui check`."
+#: blocks per request
+_BLOCKS_PER_REQUEST = 10
+_CHECK_REMEDY = "To test the nodes and their gateways, run `bevel-tui check`."
 
-#: what an answer of unexpected form raises while it is parsed
-_UNEXPECTED = (ValueError, KeyError, TypeError, AttributeError)
+#: the exceptions that parsing a malformed response can raise
+_PARSE_ERRORS = (ValueError, KeyError, TypeError, AttributeError)
 
 
 async def follow(
     network: Network, access: LedgerAccess, query: LedgerQuery
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """Yield the height of every node after each change, and each block once."""
+    """Yield each node's height whenever it changes, and each block once."""
     nodes = await access.nodes("json-rpc")
     if all(node.target is None for node in nodes):
         phases = [follow_in_pods(network, access, nodes, query)]
     else:
         cursor = _Cursor(ChainReader(network, access, nodes), query)
-        phases = [cursor.read_present(), cursor.watch(access)] if query.follow else [cursor.read_present()]
+        phases = [cursor.read_existing(), cursor.watch(access)] if query.follow else [cursor.read_existing()]
     for phase in phases:
         async with aclosing(phase) as entries:
             async for entry in entries:
@@ -62,30 +62,33 @@ async def follow(
 
 
 class _Cursor:
-    """The next block to yield, and the nodes that have failed to send it."""
+    """Tracks the next block to yield and the nodes that have failed to send it."""
 
     def __init__(self, chain: ChainReader, query: LedgerQuery) -> None:
         self._chain = chain
         self._query = query
-        #: None until a node has answered
+        #: None until a node has responded
         self._next: int | None = None
         self._problems: dict[str, str] = {}
-        #: the node that had most blocks at the start, and the problem of each node with another chain than it
+        #: the node that had the most blocks at the start, and an explanation for each node that has forked from it
         self._reference: NodeAccess | None = None
         self._forks: dict[str, str] = {}
-        #: the last yielded height of each node
+        #: the most recently yielded height of each node
         self._heights: dict[str, NodeHeight] = {}
 
-    async def read_present(self) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-        """Yield the height of every node, and then the wanted blocks that exist. The node with most blocks is asked first."""
-        answering: list[tuple[NodeAccess, NodeHeight]] = []
-        async with aclosing(self._chain.meet_nodes()) as answers:
-            async for node, height in answers:
+    async def read_existing(self) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+        """Yield every node's height, and then the requested blocks that already exist.
+
+        The node with the most blocks is queried first.
+        """
+        responding: list[tuple[NodeAccess, NodeHeight]] = []
+        async with aclosing(self._chain.query_nodes()) as responses:
+            async for node, height in responses:
                 self._heights[node.endpoint.id] = height
                 yield height
                 if height.height is not None:
-                    answering.append((node, height))
-        for node, height in sorted(answering, key=lambda answer: -(answer[1].height or 0)):
+                    responding.append((node, height))
+        for node, height in sorted(responding, key=lambda pair: -(pair[1].height or 0)):
             await self.compare_chain(node, height)
             async with aclosing(self.advance(node, height)) as blocks:
                 async for block in blocks:
@@ -95,11 +98,11 @@ class _Cursor:
                 yield changed
 
     async def watch(self, access: LedgerAccess) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-        """Yield new blocks and changed heights, without an end."""
+        """Yield new blocks and height changes indefinitely."""
         sockets = {name_node(socket.endpoint): socket for socket in await access.nodes("ws")}
         watches = [_watch_node(access, node, sockets.get(name_node(node.endpoint))) for node in self._chain.nodes]
-        async with aclosing(join_streams(watches)) as answers:
-            async for node, height in answers:
+        async with aclosing(join_streams(watches)) as responses:
+            async for node, height in responses:
                 if height.height is not None and self._heights[node.endpoint.id].height is None:
                     await self._chain.identify(node)  # the node has just started
                     await self.compare_chain(node, height)
@@ -114,7 +117,10 @@ class _Cursor:
                     yield changed
 
     async def compare_chain(self, node: NodeAccess, height: NodeHeight) -> None:
-        """Note whether the newest block of a node differs from that of the first compared node. Such a node is not behind."""
+        """Record whether a node's latest block differs from the reference node's, which means a fork rather than lag.
+
+        The first node passed to this method becomes the reference.
+        """
         self._forks.pop(node.endpoint.id, None)
         self._reference = self._reference or node
         if node is self._reference or not height.height:
@@ -125,12 +131,12 @@ class _Cursor:
             (other,) = await request_batch(self._reference, request)
             if own and other and own["hash"] != other["hash"]:
                 self._forks[node.endpoint.id] = (
-                    f"it has another chain than {self._reference.endpoint.release}: block {height.height} differs; "
+                    f"its chain differs from {self._reference.endpoint.release}'s at block {height.height}; "
                     "run `bevel-tui check` before you restart a node"
                 )
 
     async def advance(self, node: NodeAccess, height: NodeHeight) -> AsyncGenerator[LedgerBlock]:
-        """Yield the next blocks up to the height of a node. After an error, the next call goes on with the same block."""
+        """Yield the next blocks up to a node's height. After an error, the next call resumes at the same block."""
         if height.height is None or node.endpoint.id in self._forks:
             return
         try:
@@ -147,7 +153,7 @@ class _Cursor:
             self._problems[node.endpoint.id] = f"{wanted} cannot be read: {error.words}"
 
     def update_height(self, node: NodeAccess, height: NodeHeight) -> NodeHeight | None:
-        """The height of a node with the reason why it has not sent the next block. None if both were yielded already."""
+        """Return a node's height along with any error from reading its blocks, or None if neither has changed."""
         problem = self._forks.get(node.endpoint.id) or self._problems.get(node.endpoint.id, "")
         height = replace(height, problem=height.problem or problem)
         if height == self._heights[node.endpoint.id]:
@@ -159,7 +165,10 @@ class _Cursor:
 async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
-    """The block with this number or hash, or the transaction with this hash. Raises LedgerUnreadable."""
+    """Return the block with this number or hash, the transaction with this hash, or None if there is neither.
+
+    Raise LedgerUnreadable if the nodes cannot be queried.
+    """
     chain = ChainReader(network, access, await access.nodes("json-rpc"))
     if not re.fullmatch(r"\d+|0x[0-9a-fA-F]{64}", name):
         return None
@@ -170,24 +179,24 @@ async def read(
 
 async def _read_at_nodes(chain: ChainReader, name: str) -> LedgerBlock | LedgerTransaction | None:
     problems: list[str] = []
-    answering_nodes: list[NodeAccess] = []
-    async with aclosing(chain.meet_nodes()) as answers:
-        async for node, height in answers:
+    responding_nodes: list[NodeAccess] = []
+    async with aclosing(chain.query_nodes()) as responses:
+        async for node, height in responses:
             if height.height is None:
                 problems.append(f"{node.endpoint.release}: {height.problem}")
             else:
-                answering_nodes.append(node)
+                responding_nodes.append(node)
     failures: list[str] = []
-    for node in answering_nodes:
+    for node in responding_nodes:
         try:
             entry = await chain.read_entry(node, name)
             if entry is not None:
                 return entry
         except ProbeError as error:
             failures.append(f"{node.endpoint.release}: {error.words}")
-    if failures or not answering_nodes:
+    if failures or not responding_nodes:
         reasons = [*failures, *problems, "the network has no nodes in these clusters"]
-        raise LedgerUnreadable(reasons[0], _CHECK)
+        raise LedgerUnreadable(reasons[0], _CHECK_REMEDY)
     return None
 
 
@@ -200,15 +209,15 @@ async def _read_in_pod(
             if isinstance(entry, LedgerBlock):
                 return next((t for t in entry.transactions if t.id.lower() == name.lower()), entry)
             heights[entry.organization, entry.node] = entry
-    answering = [height for height in heights.values() if height.height is not None]
-    for height in answering or heights.values():
+    responding = [height for height in heights.values() if height.height is not None]
+    for height in responding or heights.values():
         if height.problem:
-            raise LedgerUnreadable(f"{height.node}: {height.problem}", _CHECK)
+            raise LedgerUnreadable(f"{height.node}: {height.problem}", _CHECK_REMEDY)
     return None
 
 
 class ChainReader:
-    """Reads the blocks of one chain, and names their proposers."""
+    """Reads the blocks of a chain and identifies their proposers."""
 
     def __init__(self, network: Network, access: LedgerAccess, nodes: Sequence[NodeAccess]) -> None:
         self._known = KnownContracts()
@@ -218,7 +227,7 @@ class ChainReader:
         self.proposers = Proposers(network)
 
     async def find_start(self, node: NodeAccess, newest: int, query: LedgerQuery) -> int:
-        """The number of the first block that the query wants. Raises ProbeError."""
+        """Return the number of the first block that matches the query. Raise ProbeError if a request fails."""
         if query.since is None:
             return max(newest + 1 - query.blocks, 0)
 
@@ -231,16 +240,19 @@ class ChainReader:
         return first if await read_time(first) >= query.since else newest + 1
 
     async def read_blocks(self, node: NodeAccess, first: int, last: int) -> AsyncGenerator[LedgerBlock]:
-        """Yield the blocks with these numbers as one node has them. Raises ProbeError, also at a missing block."""
-        for start in range(first, last + 1, _BLOCKS):
-            numbers = [hex(number) for number in range(start, min(start + _BLOCKS, last + 1))]
+        """Yield blocks `first` to `last` from one node. Raise ProbeError if a request fails or a block is missing."""
+        for start in range(first, last + 1, _BLOCKS_PER_REQUEST):
+            numbers = [hex(number) for number in range(start, min(start + _BLOCKS_PER_REQUEST, last + 1))]
             for block in await _request_blocks(node, "eth_getBlockByNumber", numbers):
                 if block is None:
                     raise ProbeError("answer", "the node does not have it")
                 yield await self.complete_block(node, JsonView(block))
 
     async def read_entry(self, node: NodeAccess, name: str) -> LedgerBlock | LedgerTransaction | None:
-        """The block with this number or hash, or the transaction with this hash, if a node has it. Raises ProbeError."""
+        """Return the block with this number or hash, or the transaction with this hash, if the node has it.
+
+        Raise ProbeError if a request fails.
+        """
         method, key = ("eth_getBlockByNumber", hex(int(name))) if name.isdigit() else ("eth_getBlockByHash", name)
         (block,) = await _request_blocks(node, method, [key])
         if block is not None:
@@ -256,7 +268,7 @@ class ChainReader:
             return parse_transaction(transaction, receipt, quorum=self.is_quorum, known=self._known)
 
     async def complete_block(self, node: NodeAccess, block: JsonView) -> LedgerBlock:
-        """The block with the results of its transactions and its proposer. Raises ProbeError."""
+        """Parse a block, adding its transactions' results and its proposer. Raise ProbeError if a request fails."""
         with _parsing(node):
             hashes = [str(entry["hash"]) for entry in block["transactions"] if isinstance(entry, Mapping)]
             requests = [("eth_getTransactionReceipt", [name]) for name in hashes]
@@ -265,18 +277,18 @@ class ChainReader:
             await self._look_up(list_contract_addresses(block["transactions"], receipts.values()))
             return self.proposers.build_block(block, receipts, self._known)
 
-    def meet_nodes(self) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
-        """Yield the height of each node once, after it has told its key."""
-        return join_streams([self._meet_node(node) for node in self.nodes])
+    def query_nodes(self) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
+        """Query each node once for its height and signing address, and yield the heights as they arrive."""
+        return join_streams([self._query_node(node) for node in self.nodes])
 
-    async def _meet_node(self, node: NodeAccess) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
-        height = await _ask_height(node)
+    async def _query_node(self, node: NodeAccess) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
+        height = await _query_height(node)
         if height.height is not None:
             await self.identify(node)
         yield node, height
 
     async def identify(self, node: NodeAccess) -> None:
-        """Note the address with which a node signs blocks, if it tells its key."""
+        """Record the address that a node signs blocks with, if the node reports its key."""
         with suppress(ProbeError):
             (identity,) = await request_batch(node, [(self.proposers.identity_method, [])])
             self.proposers.note_node(node.endpoint, identity)
@@ -284,16 +296,19 @@ class ChainReader:
 
 @contextmanager
 def _parsing(node: NodeAccess) -> Iterator[None]:
-    """Raise ProbeError if the answer of a node has an unexpected form."""
+    """Convert errors from parsing a node's malformed response into ProbeError."""
     try:
         yield
-    except _UNEXPECTED as error:
-        message = f"{node.endpoint.release} answered in an unknown format ({type(error).__name__}: {error})"
+    except _PARSE_ERRORS as error:
+        message = f"{node.endpoint.release} responded in an unknown format ({type(error).__name__}: {error})"
         raise ProbeError("answer", message) from None
 
 
 async def _request_blocks(node: NodeAccess, method: str, keys: Sequence[str]) -> list[Any]:
-    """The blocks with these numbers or hashes. One that is too long has only the hashes of its transactions. Raises ProbeError."""
+    """Fetch the blocks with these numbers or hashes. Raise ProbeError if a request fails.
+
+    A block that is too large is fetched with only its transaction hashes.
+    """
     node = allow_long_answers(node)
     try:
         return await request_batch(node, [(method, [key, True]) for key in keys], required=True)
@@ -303,10 +318,10 @@ async def _request_blocks(node: NodeAccess, method: str, keys: Sequence[str]) ->
     return [block for key in keys for block in await _request_blocks(node, method, [key])]
 
 
-async def _ask_height(node: NodeAccess) -> NodeHeight:
+async def _query_height(node: NodeAccess) -> NodeHeight:
     try:
-        answer = (await request_batch(node, [("eth_blockNumber", [])]))[0]
-        return _make_height(node, parse_quantity(answer))
+        response = (await request_batch(node, [("eth_blockNumber", [])]))[0]
+        return _make_height(node, parse_quantity(response))
     except ProbeError as error:
         return _make_height(node, None, error.words)
     except ValueError:
@@ -327,35 +342,35 @@ def _make_height(node: NodeAccess, height: int | None, problem: str = "") -> Nod
 async def _watch_node(
     access: LedgerAccess, node: NodeAccess, socket: NodeAccess | None
 ) -> AsyncGenerator[tuple[NodeAccess, NodeHeight]]:
-    """Yield the height of a node after each new block, and at least every second without its WebSocket."""
+    """Yield a node's height after each new block, or poll it every second while its WebSocket is unavailable."""
     while True:
         if socket is not None and socket.target is not None:
             try:
                 async with aclosing(_receive_heads(socket.target, socket.trust)) as numbers:
                     async for number in numbers:
-                        yield node, await _ask_height(node) if number is None else _make_height(node, number)
+                        yield node, await _query_height(node) if number is None else _make_height(node, number)
             except ProbeError:
                 pass
         for _ in range(_POLLS):
-            yield node, await _ask_height(node)
-            await access.pause(_PAUSE)
+            yield node, await _query_height(node)
+            await access.pause(_POLL_SECONDS)
 
 
 async def _receive_heads(socket: Target, trust: Trust | None = None) -> AsyncGenerator[int | None]:
-    """Yield None when the node has accepted the subscription, then the number of each new block.
+    """Yield None once the node has accepted the subscription, and then the number of each new block.
 
-    Ends if the node has no subscriptions. Raises ProbeError if the connection is lost.
+    Stop if the node does not support subscriptions. Raise ProbeError if the connection is lost.
     """
-    subscribing = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_subscribe", "params": ["newHeads"]})
-    async with aclosing(receive_messages(socket, subscribing, trust)) as messages:
+    subscribe_request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_subscribe", "params": ["newHeads"]})
+    async with aclosing(receive_messages(socket, subscribe_request, trust)) as messages:
         async for message in messages:
             try:
-                answer = json.loads(message)
-                if answer.get("method") == "eth_subscription":
-                    yield parse_quantity(answer["params"]["result"]["number"])
-                elif answer.get("result"):
+                response = json.loads(message)
+                if response.get("method") == "eth_subscription":
+                    yield parse_quantity(response["params"]["result"]["number"])
+                elif response.get("result"):
                     yield None
                 else:
                     return
-            except _UNEXPECTED:
+            except _PARSE_ERRORS:
                 return

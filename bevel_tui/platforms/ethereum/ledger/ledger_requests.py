@@ -1,7 +1,7 @@
-"""JSON-RPC requests in batches to an Ethereum node.
+"""Send batches of JSON-RPC requests to an Ethereum node.
 
-Blocks have no practical size limit, and operators choose how many requests a node accepts at once. So a batch that is too large
-for either side is halved until it fits.
+Blocks have no practical size limit, and operators can limit how many requests a node accepts per batch. A batch that is
+too large for either side is therefore halved until it fits.
 """
 
 from __future__ import annotations
@@ -17,57 +17,60 @@ from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.objects import JsonView
 
-#: requests in one batch; Besu accepts 1024 (--rpc-http-max-batch-size)
+#: requests per batch; Besu accepts up to 1024 (--rpc-http-max-batch-size)
 BATCH = 200
-#: bytes of one answer; a token transfer has about 700 bytes in its block
+#: the maximum response size in bytes; a token transfer takes up about 700 bytes in its block
 LIMIT = 32 * 1024 * 1024
-#: seconds for an answer with blocks, unless the preset's timeout for checks is longer
+#: the timeout for responses that contain blocks, unless the preset's timeout for checks is longer
 BLOCK_SECONDS = 30.0
 
 Request = tuple[str, Sequence[object]]
 
 
 class BatchRefusedError(ProbeError):
-    """A node has answered a whole batch with one error [Besu: JsonRpcArrayExecutor.java]."""
+    """Raised when a node rejects a whole batch with a single error [Besu: JsonRpcArrayExecutor.java]."""
 
 
 def allow_long_answers(node: NodeAccess) -> NodeAccess:
-    """The node with enough time to send full blocks."""
+    """Return a copy of `node` whose timeout is long enough to download full blocks."""
     if node.target is None:
         return node
     return replace(node, target=replace(node.target, timeout=max(node.target.timeout, BLOCK_SECONDS)))
 
 
 async def request_batch(node: NodeAccess, requests: Sequence[Request], *, required: bool = False) -> list[Any]:
-    """The results of `requests` (method, parameters) in their order. None for a request that the node refuses.
+    """Send (method, parameters) requests and return their results in order, with None for each rejected request.
 
-    Raises ProbeError if the node does not answer or refuses a `required` request, and ResponseTooLongError if a single result
-    is too long.
+    Raise ProbeError if the node does not respond, or if it rejects a request and `required` is true. Raise
+    ResponseTooLongError if a single result is too large.
     """
     results: list[Any] = []
     size = BATCH
     while batch := requests[len(results) : len(results) + size]:
         try:
-            answers = await send_batch(node, batch)
+            replies = await send_batch(node, batch)
         except (ResponseTooLongError, BatchRefusedError):
             if len(batch) == 1:
                 raise
             size = len(batch) // 2
             continue
-        for (method, _), answer in zip(batch, answers, strict=True):
-            if required and "result" not in answer:
-                raise ProbeError("answer", f"{method} failed: {_describe_error(answer)}")
-            results.append(answer.get("result"))
+        for (method, _), reply in zip(batch, replies, strict=True):
+            if required and "result" not in reply:
+                raise ProbeError("answer", f"{method} failed: {_describe_error(reply)}")
+            results.append(reply.get("result"))
     return results
 
 
-def _describe_error(answer: Mapping[str, object]) -> str:
-    error = answer.get("error")
-    return f"{error.get('message')} ({error.get('code')})" if isinstance(error, Mapping) else "no answer"
+def _describe_error(reply: Mapping[str, object]) -> str:
+    error = reply.get("error")
+    return f"{error.get('message')} ({error.get('code')})" if isinstance(error, Mapping) else "no response"
 
 
 async def send_batch(node: NodeAccess, batch: Sequence[Request]) -> list[JsonView]:
-    """The answer to each request; empty if the node has left it out. Raises ProbeError."""
+    """Send one batch and return the response to each request, or an empty view if the node omitted it.
+
+    Raise ProbeError if the batch as a whole fails.
+    """
     if node.target is None:
         raise ProbeError("unreachable", f"only pods in {node.endpoint.cluster} can reach {node.endpoint.release}")
     calls = [
@@ -92,8 +95,8 @@ async def send_batch(node: NodeAccess, batch: Sequence[Request]) -> list[JsonVie
         document = json.loads(response.body)
         if isinstance(document, dict) and "jsonrpc" in document and "error" in document:
             raise BatchRefusedError("answer", f"{batch[0][0]} failed: {_describe_error(document)}")
-        answers = {answer["id"]: answer for answer in document}
+        replies = {reply["id"]: reply for reply in document}
     except (ValueError, TypeError, KeyError, RecursionError):
-        message = f"{node.endpoint.release} is not responding as an Ethereum node"
+        message = f"{node.endpoint.release} did not return a valid Ethereum JSON-RPC response"
         raise ProbeError("answer", message, evidence=quote_response(response, node.target)) from None
-    return [JsonView(answers.get(number)) for number in range(len(calls))]
+    return [JsonView(replies.get(number)) for number in range(len(calls))]

@@ -1,12 +1,13 @@
-"""What ``ledger_script.sh`` says, in the pod that reads Ethereum nodes without a route.
+"""The output format of ``ledger_script.sh``, which runs in a pod to read Ethereum nodes that have no route.
 
-In addition to the texts of `ledger_pods`:
-- ``node INDEX``: the answer to the method IDENTITY, once for each node that answers
-- ``receipts NUMBER`` for each batch, then ``block NUMBER``: the answers for a block
-- ``failure NUMBER``: the answer of a node that does not send this block
-- ``front ADDRESS``: the node that the following answers come from
+In addition to the messages described in `ledger_pods`, the script prints:
 
-ENTRY can also be the hash of a transaction. BATCH is the number of receipts in one request.
+- ``node INDEX``: the response to the method IDENTITY, once for each node that responds
+- ``receipts NUMBER`` for each batch, then ``block NUMBER``: the responses for one block
+- ``failure NUMBER``: the response from a node that failed to send this block
+- ``front ADDRESS``: the node that the following responses come from
+
+ENTRY can also be a transaction hash. BATCH is the number of receipts per request.
 """
 
 from __future__ import annotations

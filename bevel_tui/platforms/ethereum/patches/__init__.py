@@ -1,1 +1,1 @@
-"""The patches that fit the charts of both Besu and GoQuorum. `platforms.patch_catalogue` finds them."""
+"""Patches that apply to both the Besu and GoQuorum charts, discovered by `platforms.patch_catalogue`."""

@@ -1,4 +1,4 @@
-"""Patches that fit both besu-node and quorum-node."""
+"""Patches that apply to both besu-node and quorum-node."""
 
 from __future__ import annotations
 
@@ -61,31 +61,32 @@ _ACTION = re.compile(r"\{\{-?\s*(?:if|else|end|with|range|define|block)\b")
 
 @define_patch(STOP_SIGNAL, "besu-node", "quorum-node")
 def stop_signal(tree: Tree) -> Tree:
-    """Let the node and transaction manager receive SIGTERM from Kubernetes, so that they close their databases and
-    exit at once.
+    """Make SIGTERM reach the node and the transaction manager, so that they close their databases and exit promptly.
 
-    The charts start them as children of a shell, which does not forward the signal. Kubernetes killed each pod after
-    its grace period of 30 s. The ``exec`` in besu-node has no effect, because its command begins on the next line.
+    The charts start them as children of a shell that does not forward the signal, so Kubernetes kills each pod after
+    its 30-second grace period. The ``exec`` in besu-node has no effect, because the command starts on the next line.
     [(besu|quorum)-node/templates/node-statefulset.yaml, (besu|quorum)-tessera-node/templates/statefulset.yaml]
     """
     return replace_in_templates(
         tree,
         r"^( +)(?:exec\n +)?(?=/opt/besu/bin/besu \\\n|geth \\\n|/tessera/bin/tessera )",
         r"\1exec ",
-        what="a ledger program started by a shell",
+        what="a ledger process started by a shell",
         times=2,
     )
 
 
 @define_patch(PEERS_AT_ONCE, "besu-node", "quorum-node")
 def peers_at_once(tree: Tree) -> Tree:
-    """Let the hooks of several nodes enter their nodes in the list of static peers at the same time.
+    """Make it safe for several nodes' hooks to add themselves to the list of static peers concurrently.
 
-    The charts read the ConfigMap, change the list and replace the object whatever it is by then, so that the entry of a
-    quicker node gets lost. Here a replacement holds the version that was read: Kubernetes refuses it if the object has
-    changed, and the hook reads it again. Without kubectl's validation, which reads the schemas of all objects first, little
-    time is left for such conflicts. Besu's hook also removed every entry that the release's name is a part of, such
-    as that of ``validator-10`` for ``validator-1``. [(besu|quorum)-node/templates/node-hooks-pre-install.yaml]
+    The upstream hooks read the ConfigMap, edit the list and overwrite the object unconditionally, which can lose
+    another node's entry. The patched hook sends the resource version that it read, so Kubernetes rejects the update on
+    a conflict and the hook retries. Conflicts are rare because the hook skips kubectl's validation, which first
+    downloads all schemas.
+
+    The patch also stops Besu's hook from removing every entry that contains the release name, such as ``validator-10``
+    when installing ``validator-1``. [(besu|quorum)-node/templates/node-hooks-pre-install.yaml]
     """
     path = "templates/node-hooks-pre-install.yaml"
     text = tree.get(path, b"").decode()
@@ -100,7 +101,7 @@ def peers_at_once(tree: Tree) -> Tree:
 
 @define_patch(ROUTE_TIMEOUT, "besu-node", "quorum-node")
 def extend_route_timeout(tree: Tree) -> Tree:
-    """Let the gateway wait for slow requests such as ``eth_getLogs``. Emissary's default is 3 seconds.
+    """Raise the gateway's timeout from Emissary's default of 3 seconds, for slow requests such as ``eth_getLogs``.
 
     [(besu|quorum)-node/templates/node-service.yaml, (besu|quorum)-tessera-node/templates/service.yaml]
     """
@@ -112,7 +113,7 @@ def extend_route_timeout(tree: Tree) -> Tree:
 def drop_ws_mapping(tree: Tree) -> Tree:
     """Render the WebSocket Mapping of besu-node and quorum-node only for Ambassador, like their other Mappings.
 
-    It is outside the condition in templates/node-service.yaml, so every installation without the getambassador.io
+    In templates/node-service.yaml, this Mapping is outside the condition, so installing without the getambassador.io
     CRDs fails with "no matches for kind".
     """
     hits: list[tuple[str, int, int]] = []
@@ -125,7 +126,7 @@ def drop_ws_mapping(tree: Tree) -> Tree:
             ):
                 hits.append((path, start, end))
     if len(hits) != 1:
-        raise UnexpectedError(f"{len(hits)} Mappings for WebSockets in its templates (expected one)")
+        raise UnexpectedError(f"expected one WebSocket Mapping in its templates, found {len(hits)}")
     path, start, end = hits[0]
     text = tree[path].decode()
     if _ACTION.search(text[start:end]):

@@ -1,4 +1,7 @@
-"""Patches that close JSON-RPC of besu-node and quorum-node to strangers. `rpc_interfaces` explains the design."""
+"""Patches that restrict access to the JSON-RPC API of besu-node and quorum-node.
+
+See `rpc_interfaces` for the design.
+"""
 
 from __future__ import annotations
 
@@ -22,12 +25,12 @@ _SCRIPT = "files/rpc_proxy.js"
 
 
 def _format_items(items: Iterable[object]) -> str:
-    """Items of a YAML list for a replacement, at the indentation in group 1."""
+    """Format `items` as YAML list entries for a regex replacement, indented by group 1 of the match."""
     return "".join(r"\1- " + json.dumps(item).replace("\\", "\\\\") + r"\n" for item in items)
 
 
 def _add_proxy(tree: Tree, *, with_token: bool) -> Tree:
-    """Open the node's Unix socket, and add the container that serves it, with its volumes and the ports of its Service.
+    """Enable the node's Unix socket, and add the proxy container with its volumes and Service ports.
 
     [(besu|quorum)-node/templates/node-statefulset.yaml, node-service.yaml]
     """
@@ -58,13 +61,13 @@ def _add_proxy(tree: Tree, *, with_token: bool) -> Tree:
 
 @define_patch(rpc_interfaces.RPC_PROXY, "besu-node", "quorum-node")
 def add_plain_proxy(tree: Tree) -> Tree:
-    """Add the proxy, with only its port for administration."""
+    """Add the RPC proxy with only its admin port."""
     return _add_proxy(tree, with_token=False)
 
 
 @define_patch(rpc_interfaces.TOKEN_PROXY, "besu-node", "quorum-node")
 def add_token_proxy(tree: Tree) -> Tree:
-    """Add the proxy, let both Mappings lead to its port that requires a token, and let the gateway require TLS.
+    """Add the RPC proxy, point both Mappings at its token-protected port, and require TLS at the gateway.
 
     [(besu|quorum)-node/templates/node-service.yaml]
     """

@@ -1,6 +1,6 @@
-"""The part that the tables of Besu and GoQuorum share: traits, the patches that close a node, and those of a vote.
+"""The parts of the patch tables that Besu and GoQuorum share: traits, and the patches for closed nodes and votes.
 
-The order of the rows is part of a release's digest, so the tables do not change. Later patches are corrections.
+Do not change these tables, because the row order is part of a release's digest. Add new patches as corrections.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
 from bevel_tui.platforms.ethereum.expected.expected_objects import ROUTE_TIMEOUT
 from bevel_tui.records.patches import Row
 
-# traits of a node's release. One node of a namespace holds the certificate of its transaction managers
+# traits of a node's release. HOLDS_TLS marks the one node per namespace that creates the Tessera certificate
 CLOSED = "closed"
 EXPOSED = "exposed"
 INTERNAL = "internal"
@@ -22,14 +22,14 @@ WITHOUT_TOKEN = "without token"  # noqa: S105 - a name, not a secret
 WITHOUT_RPC = "without RPC"
 TESSERA = "Tessera"
 HOLDS_TLS = "holds TLS"
-# The founder's genesis release creates the chain. Those of the others install its files
+# The founder's genesis release creates the chain, while other organizations install copies of its files
 FOUNDER = "founder"
 BESU = "Besu"
 
 PLACEMENT: Row = (POD_PLACEMENT, PLACED)
 VOTE_ROWS: tuple[Row, ...] = ((patch_names.VOTE_METHOD, BESU), (patch_names.VOTE_ADDRESS,), PLACEMENT)
 
-#: the rows that follow the first ones of each ledger. The planner gives an open node `ROUTE_TIMEOUT` last
+#: the rows that follow each ledger's own rows. For an open node, the planner appends `ROUTE_TIMEOUT` last
 SHARED_ROWS: tuple[Row, ...] = (
     PLACEMENT,
     (ROUTE_TIMEOUT, CLOSED, EXPOSED),

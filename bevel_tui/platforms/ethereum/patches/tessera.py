@@ -1,4 +1,4 @@
-"""Patches of the subcharts for the transaction manager and its certificate."""
+"""Patches for the Tessera subchart and its certificate subchart."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
 from bevel_tui.records.chart_files import Tree, replace_in_templates
 from bevel_tui.records.patches import define_patch
 
-#: the lines that replace the end of Tessera's script. The folder is a volume in memory
+#: the lines that replace the end of Tessera's script; they write to an in-memory volume
 _START_TESSERA = r"""empty='"password": ""'
 printf '%s"password": "%s"%s' "${CONFIG_TMPL%%"$empty"*}" "$PASSWORD" "${CONFIG_TMPL#*"$empty"}" > $TESSERA_HOME/crypto/config.json
 exec /tessera/bin/tessera --configfile $TESSERA_HOME/crypto/config.json"""
@@ -21,12 +21,11 @@ exec /tessera/bin/tessera --configfile $TESSERA_HOME/crypto/config.json"""
 
 @define_patch(CERTIFICATE_NAMES, "besu-node", "quorum-node")
 def certificate_names(tree: Tree) -> Tree:
-    """Add the names of the organization's other members to the certificate of its transaction managers.
+    """Add the hostnames of the organization's other members to the certificate of its transaction managers.
 
-    A namespace has one certificate, which the chart creates for its first member only. Other organizations' managers
-    refuse it for every other member ("No subject alternative DNS name matching ..."). The chart keeps an existing
-    certificate, so it also needs the names of members that are added later.
-    [(besu|quorum)-tlscert-gen/templates/job.yaml]
+    Each namespace has one certificate, which the chart issues for the first member only, so other organizations reject
+    every other member ("No subject alternative DNS name matching ..."). The chart never replaces an existing
+    certificate, so the names of future members are included too. [(besu|quorum)-tlscert-gen/templates/job.yaml]
     """
     member = '{{ regexReplaceAll "[0-9]+$" $.Release.Name "" }}{{ $i }}'
     return replace_in_templates(
@@ -43,9 +42,9 @@ def certificate_names(tree: Tree) -> Tree:
 
 @define_patch(rpc_interfaces.PRIVATE_DATABASE, "besu-node", "quorum-node", after=(STOP_SIGNAL,))
 def hide_database(tree: Tree) -> Tree:
-    """Let MySQL accept connections from its own pod only, and keep its password out of ConfigMaps and arguments.
+    """Make MySQL accept connections only from its own pod, and keep its password out of ConfigMaps and arguments.
 
-    A database that runs already keeps its password, which also protects Tessera's key.
+    An existing database keeps its password, which also protects Tessera's key.
     [(besu|quorum)-tessera-node/templates/configmap.yaml, service.yaml, statefulset.yaml]
     """
     start = "".join(rf"\1{line}\n" for line in _START_TESSERA.splitlines())
@@ -58,7 +57,11 @@ def hide_database(tree: Tree) -> Tree:
             r'\g<0>\1  args: ["--bind-address=127.0.0.1", "--loose-mysqlx=0"]\n',
             "the database's container",
         ),
-        (rf"^( +)(?:exec )?/tessera/bin/tessera .*{re.escape('jdbc.password=$PASSWORD')};\n", start, "Tessera's start"),
+        (
+            rf"^( +)(?:exec )?/tessera/bin/tessera .*{re.escape('jdbc.password=$PASSWORD')};\n",
+            start,
+            "Tessera's start command",
+        ),
     )
     for pattern, new, what in replacements:
         tree = replace_in_templates(tree, pattern, new, what=what)

@@ -1,4 +1,4 @@
-"""Patches of the charts that vote for a validator."""
+"""Patches for the charts that vote for a validator."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from bevel_tui.records.patches import define_patch
 
 @define_patch(VOTE_METHOD, "besu-propose-validator")
 def vote_method(tree: Tree) -> Tree:
-    """Let the shell insert the name of the voting method. The chart has the variable in single quotes, so it requests
-    a method called ``$CONSENSUS_METHOD``, and the Job succeeds with any answer.
+    """Make the shell expand the name of the voting method.
 
-    [besu-propose-validator/templates/besu-propose-validator.yaml]
+    The chart has the variable in single quotes, so it calls a method literally named ``$CONSENSUS_METHOD``, and the Job
+    succeeds whatever the response. [besu-propose-validator/templates/besu-propose-validator.yaml]
     """
     return replace_in_templates(
         tree,
@@ -30,8 +30,7 @@ def vote_method(tree: Tree) -> Tree:
 
 @define_patch(VOTE_ADDRESS, "besu-propose-validator", "quorum-propose-validator")
 def vote_address(tree: Tree) -> Tree:
-    """Add ``0x`` to the address exactly once. Nodes require it, but the tool that creates the keys writes addresses
-    without it."""
+    """Make sure that the address has exactly one ``0x`` prefix, which nodes require but the key generator omits."""
     return replace_in_templates(
         tree,
         r"""\["'"\$propose_val_addr"'",""",

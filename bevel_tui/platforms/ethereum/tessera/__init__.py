@@ -1,1 +1,1 @@
-"""Checks of Tessera, the manager of private transactions."""
+"""Health checks for Tessera, the private transaction manager."""

@@ -1,4 +1,4 @@
-"""Requests for a transaction manager (Tessera)."""
+"""The HTTP probe for a Tessera transaction manager."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from bevel_tui.reachability.protocols.tls import Trust
 
 
 async def tessera(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
-    """Request GET /upcheck at a transaction manager's port for peers ("I'm up!").
+    """Probe a transaction manager's peer port with GET /upcheck, which should return "I'm up!".
 
-    With strict TLS, it requires a client certificate that only its peers have. The error that asks for a certificate
-    is then a sufficient answer.
+    With strict TLS, Tessera requires a client certificate that only its peers have. A "certificate required" error then
+    counts as healthy.
     """
     phases: dict[str, float] = {}
     try:
