@@ -1,4 +1,4 @@
-"""Hyperledger Indy."""
+"""The platform definition for Hyperledger Indy."""
 
 from __future__ import annotations
 

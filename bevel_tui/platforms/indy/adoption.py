@@ -1,4 +1,4 @@
-"""Describe a running Indy network from its releases. Pure."""
+"""Derive a preset from the releases of a running Indy network (no I/O)."""
 
 from __future__ import annotations
 
@@ -31,13 +31,13 @@ _IPV4 = re.compile(r"(\d{1,3}\.){3}\d{1,3}")
 
 
 def shared(place: AdoptedNamespace) -> frozenset[str]:
-    """The pool's genesis, which the namespace of every organization contains."""
+    """Return the pool genesis, which identifies the network because every organization's namespace has a copy."""
     text = "".join(place.data("ptg", GENESIS["ptg"]).split())
     return frozenset({text}) if text else frozenset()
 
 
 def describe(places: Sequence[AdoptedNamespace]) -> Description:
-    """See `Adoption.describe`."""
+    """Derive the preset's settings and organizations from the installed releases. See `Adoption.describe`."""
     founder = find_founder(places, "indy-genesis")
     if founder is None:
         place_names = ", ".join(map(str, places))
@@ -55,7 +55,7 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
     )
     preset_versions = get_args(Indy.model_fields["version"].annotation)
     if running and running not in preset_versions:
-        sentence = f"nodes are running {running}, which a preset does not support; they keep this version"
+        sentence = f"nodes are running {running}, which presets do not support; they will stay on this version"
         unknown.append(("platform.version", sentence))
     return Description(
         platform={"version": running} if running in preset_versions else {},
@@ -66,7 +66,7 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
 
 
 def _find_addresses(places: Sequence[AdoptedNamespace]) -> dict[str, dict[str, str]]:
-    """The address of each cluster in the genesis."""
+    """Return each cluster's public IP address, as recorded in the genesis."""
     addresses_by_cluster: dict[str, dict[str, str]] = {}
     for place in places:
         for node in place.of("indy-node"):
@@ -86,7 +86,7 @@ def _read_port(node: InstalledRelease) -> int:
 
 
 def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
-    """Describe an organization by the identities whose keys it has."""
+    """Describe an organization based on the identities that it holds keys for."""
     name = place.organization
     identities = _read_identities(place)
     stewards = place.of("indy-node")
@@ -104,13 +104,13 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
 
 
 def _list_unknown_settings(place: AdoptedNamespace) -> Iterator[tuple[str, str]]:
-    """What a preset cannot say about an organization, by the key below the organization."""
+    """Yield (field, explanation) for an organization's settings that a preset cannot express."""
     identities = _read_identities(place)
     nodes = place.of("indy-node")
     for role in ("trustee", "endorser"):
         required = f"{place.organization}-{role}"
         if identities.get(role) not in (None, "", required):
             yield f"indy.{role}", f"its name is {identities[role]}, but registration requires the name {required}"
-    apart = [node.name for node in nodes if node.value("settings.client.externalPort") != _read_port(node) + 1]
-    if apart:
-        yield "release_ports", f"the client port of {', '.join(apart)} does not directly follow the p2p port"
+    nonadjacent = [node.name for node in nodes if node.value("settings.client.externalPort") != _read_port(node) + 1]
+    if nonadjacent:
+        yield "release_ports", f"the client port of {', '.join(nonadjacent)} does not directly follow the p2p port"

@@ -1,4 +1,4 @@
-"""Indy in network.yaml: trustees, stewards and endorsers, and the addresses of stewards."""
+"""Import and export the Indy parts of Bevel's network.yaml: trustees, endorsers, and stewards with their addresses."""
 
 from __future__ import annotations
 
@@ -72,7 +72,10 @@ def _read_organization(part: ImportedPlatform, organization: YamlValue) -> None:
 
 
 def _read_single(organization: YamlValue, role: str) -> YamlValue:
-    """The organization's trustee or endorser. Files of Bevel before 1.0 have a list of them, under the plural."""
+    """Return the organization's trustee or endorser.
+
+    Before Bevel 1.0, files had a list under the plural key instead.
+    """
     services = organization.get("services")
     identities = services.items(f"{role}s")
     for identity in identities[1:]:
@@ -82,13 +85,13 @@ def _read_single(organization: YamlValue, role: str) -> YamlValue:
 
 
 def write_network(writing: YamlWriting) -> dict[str, object]:
-    """Write `version` and `genesis`."""
+    """Return the `version` and `genesis` fields of network.yaml."""
     genesis = {"state": "absent", "pool": "/tmp/pool_genesis", "domain": "/tmp/domain_genesis"}  # noqa: S108
     return {"version": writing.network.platform.read_version(), "genesis": genesis}
 
 
 def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
-    """Write an organization's trustee, stewards and endorser."""
+    """Return an organization's entry in network.yaml, with its trustee, stewards and endorser."""
     network = writing.network
     organization = network.organizations[index]
     roles = indy_roles(organization)

@@ -1,4 +1,4 @@
-"""Changes that a running Indy network does not support, with their reasons. Pure."""
+"""Detect changes that a running Indy network does not support, and explain why (no I/O)."""
 
 from __future__ import annotations
 
@@ -10,16 +10,26 @@ from bevel_tui.platforms.indy.settings import IndyRoles
 from bevel_tui.records.effects import GENESIS, Effect, format_value
 from bevel_tui.records.network import Network
 
+_KEYS_ONCE = "one Job creates all of an organization's keys, and it runs only once"
+_REASONS = {
+    "trustee": "Bevel's charts register only endorsers and stewards; trustees are defined in the genesis",
+    "stewards": f"{_KEYS_ONCE}; instead, add an organization with more stewards",
+    "endorser": f"{_KEYS_ONCE}; instead, add an organization with an endorser",
+}
+
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """Existing organizations cannot get more identities, because one Job creates all keys when an organization joins.
-    Only the genesis can name trustees."""
+    """Yield an effect for each identity that cannot be added to the running network.
+
+    An existing organization cannot get more identities, because a single Job creates all its keys when it joins.
+    Trustees can only be defined in the genesis.
+    """
     for index, organization in enumerate(wanted.organizations):
         joined = past.joined.get(organization.name)
-        was = indy_roles(joined) if joined is not None else IndyRoles()
+        old_roles = indy_roles(joined) if joined is not None else IndyRoles()
         roles = indy_roles(organization)
         for field in ("trustee",) if joined is None else ("trustee", "stewards", "endorser"):
-            old_value = getattr(was, field)
+            old_value = getattr(old_roles, field)
             new_value = getattr(roles, field)
             if new_value > old_value:
                 yield Effect(
@@ -28,23 +38,19 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
                     format_value(new_value),
                     "found",
                     GENESIS,
-                    "Bevel's charts register only endorsers and stewards; trustees are defined in the genesis"
-                    if field == "trustee"
-                    else "one Job creates all of an organization's keys, and it runs only once; instead, add an "
-                    "organization with "
-                    f"{'more stewards' if field == 'stewards' else 'an endorser'}",
+                    _REASONS[field],
                 )
 
 
 def bound(past: PermanentFacts, organization: str) -> str | None:
-    """An organization with nodes cannot move, because the pool refuses a known node name with another key.
+    """Return why an organization cannot move, or None if it has no nodes and therefore can.
 
-    [indy-plenum: server/request_handlers/node_handler.py]
+    The pool rejects a known node name with a different key. [indy-plenum: server/request_handlers/node_handler.py]
     """
     joined = past.joined.get(organization)
     if joined is None or not indy_roles(joined).stewards:
         return None
     return (
-        "the pool identifies its nodes by name, address and key: add an organization with a different name in the new location, then remove "
+        "the pool identifies its nodes by name, address and key; add an organization with a different name in the new location, then remove "
         "this one"
     )

@@ -1,4 +1,4 @@
-"""The checks of Indy networks."""
+"""Health checks for Indy networks."""
 
 from __future__ import annotations
 
@@ -20,15 +20,18 @@ async def _probe_greeting(endpoint: Endpoint, target: Target, trust: Trust | Non
     return await zmq_greeting(target)
 
 
-async def _tells_ledger(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """Ask a node for its ledger. Without the node's public key, which a user may not be allowed to read, wait only
-    for the greeting."""
+async def _probe_ledger(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
+    """Query a node for its ledger status.
+
+    If the node's public key is unavailable, for example because the user cannot read it, only wait for the ZeroMQ
+    greeting.
+    """
     verkey = None if trust is None else public_key(trust.pem, endpoint.release)
     return await zmq_greeting(target) if verkey is None else await pool_member(target, verkey)
 
 
 def public_key(text: str, steward: str) -> str | None:
-    """A steward's key from the pool's genesis, or from the steward's own Secret of public keys."""
+    """Find a steward's verification key in the pool genesis or in the steward's own Secret of public keys."""
     for line in text.splitlines():
         try:
             entry = json.loads(line)
@@ -42,11 +45,11 @@ def public_key(text: str, steward: str) -> str | None:
 
 
 CHECKS = Checks(
-    probes={"zmq": ProtocolProbe(_probe_greeting), CLIENTS: ProtocolProbe(_tells_ledger)},
+    probes={"zmq": ProtocolProbe(_probe_greeting), CLIENTS: ProtocolProbe(_probe_ledger)},
     asked_again=lambda network: frozenset({CLIENTS}),
     compare=(pool_agreement.compare,),
     common=pool_agreement.describe_transactions,
     pod_transaction=prove,
-    # Indy has no passwords and no port for administration: every write is a signed transaction
+    # Indy has no passwords and no admin port, because every write is a signed transaction
     find_exposures=lambda network, organization, objects: find_secret_readers(objects),
 )

@@ -1,4 +1,4 @@
-"""The pool's genesis, which Indy's clients need."""
+"""Provide the genesis files that Indy clients need in order to connect."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from bevel_tui.records.steps import Endpoint, ObjectRef
 
 
 def wanted(network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText, ...]:
-    """The genesis ConfigMaps in the founder's namespace."""
+    """Return the locations of the genesis ConfigMaps in the founder's namespace."""
     first = founder(network)
     namespace = namespace_of(network, first)
     return tuple((first.cluster, ObjectRef("v1", "ConfigMap", name, namespace), key) for name, key in GENESIS.items())
 
 
 def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, object]:
-    """The unchanged genesis files."""
+    """Return the genesis files unchanged, keyed by file name."""
     return {key: text for (_, _, key), text in texts.items()}

@@ -1,4 +1,4 @@
-"""Deleted Secrets of an Indy identity whose keys follow from its seed: all except the BLS keys.
+"""Recreate the deleted Secrets of an Indy identity from its seed, which works for all but the BLS keys.
 
 [images/indy-key-mgmt/src/identity_crypto_generator.py]
 """
@@ -15,25 +15,25 @@ from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.indy.curve_keys import curve_public, z85, z85_decode
 
 _SECRET_KEY = re.compile(r'secret-key = "([^"]+)"')
-#: Secrets with the seed: in plain text, or as the secret half of the signing key
+#: the Secrets that contain the seed, either in plain text or as the private half of the signing key
 _SEED_SOURCES = ("identity-private", "node-private-sig-keys", "client-private-sig-keys")
 
 
 def derive_secret(name: str, secrets: Mapping[str, Mapping[str, bytes]]) -> dict[str, str] | None:
-    """The data of a deleted Secret; None if it does not follow from the `secrets` of its namespace."""
+    """Return the data of the deleted Secret `name`, or None if it cannot be derived from the remaining `secrets`."""
     for source, suffix in product(secrets, _SEED_SOURCES):
         identity = source.removesuffix(f"-{suffix}")
         if identity == source or not name.startswith(f"{identity}-"):
             continue
         seed = _read_seed(secrets[source].get("value", b""))
-        values = _values_of(identity, seed) if seed is not None else {}
+        values = _derive_values(identity, seed) if seed is not None else {}
         if name.removeprefix(f"{identity}-") in values:
             return {"value": json.dumps(values[name.removeprefix(f"{identity}-")], separators=(",", ":"))}
     return None
 
 
 def _read_seed(text: bytes) -> bytes | None:
-    """The seed of 32 bytes in the value of a Secret, or None."""
+    """Extract the 32-byte seed from a Secret's value, or return None if it has none."""
     try:
         value = json.loads(text)
         if "seed" in value:
@@ -47,8 +47,8 @@ def _read_seed(text: bytes) -> bytes | None:
     return seed if len(seed) == 32 else None
 
 
-def _values_of(name: str, seed: bytes) -> dict[str, dict[str, str]]:
-    """The values of an identity's Secrets, by the suffixes of their names."""
+def _derive_values(name: str, seed: bytes) -> dict[str, dict[str, str]]:
+    """Derive the values of an identity's Secrets from its seed, keyed by the suffix of each Secret's name."""
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
     verify = Ed25519PrivateKey.from_private_bytes(seed).public_key().public_bytes_raw()
@@ -68,6 +68,6 @@ def _values_of(name: str, seed: bytes) -> dict[str, dict[str, str]]:
 
 
 def _format_key_file(public: bytes, secret: bytes | None = None) -> str:
-    """The text of a ZeroMQ key file."""
+    """Return the contents of a ZeroMQ key file."""
     text = f'metadata\ncurve\n    public-key = "{z85(public)}"\n'
     return text if secret is None else f'{text}    secret-key = "{z85(secret)}"\n'

@@ -1,6 +1,6 @@
-"""Reduced manifests of the Indy charts. Expected objects, placeholder charts and the sandbox use them.
+"""Simplified manifests of the Indy charts, used for expected objects, placeholder charts and the sandbox.
 
-Names, hooks and inputs are those in hyperledger-indy/charts of Bevel v1.3.0.
+The names, hooks and inputs match hyperledger-indy/charts in Bevel v1.3.0.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ LEDGER_TXN = "ghcr.io/hyperledger/bevel-indy-ledger-txn:latest"
 
 #: patch: the genesis Job accepts an existing genesis with the same content
 GENESIS_ONCE = "genesis-once"
-#: patch: an interrupted keys Job continues with the keys of its first run
+#: patch: an interrupted key Job resumes with the keys from its first run
 KEYS_OF_ONE_RUN = "indy-keys-of-one-run"
-#: patch: the registration of an identity that the ledger already has succeeds
+#: patch: registering an identity succeeds if it is already on the ledger
 REGISTERED_ONCE = "indy-registered-once"
 
 #: genesis ConfigMap -> its only data key, which is also the name of the chart file without its extension
@@ -38,7 +38,7 @@ GENESIS = {"dtg": "domain_transactions_genesis", "ptg": "pool_transactions_genes
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The objects of an Indy release. Raises KeyError for a chart of another platform."""
+    """Return the simplified manifests of a release. Raise KeyError if its chart is not part of Indy."""
     chart = Chart(step)
     render = {
         "indy-key-mgmt": _make_keys,
@@ -59,7 +59,7 @@ def _pod_labels(chart: Chart, name: str, component: str) -> MutableObject:
 def _make_script_job(
     chart: Chart, name: str, labels: MutableObject, container: str, image: str, script: Sequence[str], backoff: int
 ) -> MutableObject:
-    """The Job for the keys or the genesis, which mounts Bevel's scripts."""
+    """Build the key Job or the genesis Job, both of which mount Bevel's scripts."""
     runner = manifest_builders.container(
         container, image, script=script, env=list_vault_variables(chart), mounts=mount_scripts(chart)
     )
@@ -88,7 +88,7 @@ def _make_cleanup_hook(
 
 
 def _list_identities(chart: Chart) -> list[tuple[str, str]]:
-    """Pairs (identity, kind) in the chart's order, with the key generator's names of the kinds."""
+    """Return (identity, kind) pairs in the chart's order, with the kinds named as in the key generator."""
     identities = [(chart.text("settings.identities.trustee", "authority-trustee"), "trustees")]
     identities.append((chart.text("settings.identities.endorser"), "endorsers"))
     identities += [(str(name), "stewards") for name in chart.value("settings.identities.stewards", [])]
@@ -127,16 +127,16 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
             for name, key in GENESIS.items()
         ]
     for trustee in trustees:
-        objects.append(_public_keys(namespace, trustee["name"], "did", "verkey"))
+        objects.append(_make_public_key_map(namespace, trustee["name"], "did", "verkey"))
         for steward in trustee.get("stewards", ()):
-            objects.append(_public_keys(namespace, steward["name"], "did", "verkey", "blspop", "blspub"))
+            objects.append(_make_public_key_map(namespace, steward["name"], "did", "verkey", "blspop", "blspub"))
     image = chart.text("image.alpineutils", ALPINE_EXT)
     commands = ["true"]
     if chart.on("settings.removeGenesisOnDelete", True):
         commands = [f"kubectl delete configmap --namespace {namespace} {name}" for name in GENESIS]
     cleanup = manifest_builders.container("genesis-cleanup", image, script=commands)
     labels = _pod_labels(chart, "indy-genesis-job", "genesis-job")
-    script = _genesis_script(chart, trustees, secondary)
+    script = _make_genesis_script(chart, trustees, secondary)
     return [
         *objects,
         _make_cleanup_hook(chart, "genesis-cleanup", cleanup, [], backoff=5),
@@ -144,14 +144,14 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
     ]
 
 
-def _public_keys(namespace: str, identity: str, *what: str) -> MutableObject:
-    """The ConfigMap with an identity's public keys, from files that handoffs fill."""
+def _make_public_key_map(namespace: str, identity: str, *what: str) -> MutableObject:
+    """Build the ConfigMap with an identity's public keys, from the chart files that handoffs provide."""
     return manifest_builders.config_map(
         f"{identity}-keys", namespace, {key: ChartFile(f"files/{identity}-{key}.json") for key in what}
     )
 
 
-def _genesis_script(chart: Chart, trustees: Sequence[JsonView], secondary: bool) -> list[str]:
+def _make_genesis_script(chart: Chart, trustees: Sequence[JsonView], secondary: bool) -> list[str]:
     if secondary:
         return ['echo "Secondary Genesis, config maps are created from local files."']
     lines = []
@@ -210,7 +210,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
         env={"KEY_PATH": f"/keys/{network}/keys/{release}", "NODE_ID": release},
         mounts={"ebs-indy-node-keys": "/keys"},
     )
-    init = [keys, *([_add_org(chart, home, genesis_mounts)] if chart.on("settings.addOrg") else [])]
+    init = [keys, *([_make_add_org_container(chart, home, genesis_mounts)] if chart.on("settings.addOrg") else [])]
     volumes = [
         manifest_builders.from_config_map(f"{release}-config", f"{release}-config"),
         manifest_builders.from_config_map("domain-transactions-genesis", "dtg"),
@@ -236,8 +236,8 @@ def _make_node(chart: Chart) -> list[MutableObject]:
     ]
 
 
-def _add_org(chart: Chart, home: str, genesis_mounts: Mapping[str, str]) -> MutableObject:
-    """The init container with which a steward adds its node to a running pool."""
+def _make_add_org_container(chart: Chart, home: str, genesis_mounts: Mapping[str, str]) -> MutableObject:
+    """Build the init container that adds a steward's node to a running pool."""
     settings = {
         f"INDY_{side.upper()}_{name}": chart.text(f"settings.{side}.{key}")
         for side in ("node", "client")
@@ -259,7 +259,7 @@ def _add_org(chart: Chart, home: str, genesis_mounts: Mapping[str, str]) -> Muta
 
 
 def _make_service(chart: Chart, selector: Mapping[str, str], ports: Mapping[str, tuple[int, int]]) -> MutableObject:
-    """The Service. Its type is NodePort if nodes are reachable without a gateway."""
+    """Build a steward's Service, which is of type NodePort if there is no gateway."""
     service = manifest_builders.service(
         chart.release, chart.namespace, selector=selector, ports=[(name, inner) for name, (inner, _) in ports.items()]
     )
@@ -272,7 +272,7 @@ def _make_service(chart: Chart, selector: Mapping[str, str], ports: Mapping[str,
 
 
 def _make_routes(chart: Chart, ports: Mapping[str, tuple[int, int]]) -> list[MutableObject]:
-    """Two Listeners and two TCPMappings for raw TCP."""
+    """Build a Listener and a TCPMapping for each of the node's two raw TCP ports."""
     if chart.proxy != "ambassador":
         return []
     routes = []
@@ -314,7 +314,7 @@ def _make_registration(chart: Chart) -> list[MutableObject]:
         ],
         pull_secret=chart.pull_secret,
     )
-    del template["spec"]["serviceAccountName"]  # the namespace's default one
+    del template["spec"]["serviceAccountName"]  # uses the namespace's default ServiceAccount
     return [
         manifest_builders.config_map(f"{release}-keys", namespace, keys),
         manifest_builders.job(release, namespace, template, backoff=7),

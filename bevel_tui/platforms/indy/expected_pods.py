@@ -1,4 +1,4 @@
-"""The behaviour of the pods in Bevel's Indy charts (v1.3.0, chart versions 1.1.0)."""
+"""How the pods of Bevel's Indy charts (v1.3.0, chart version 1.1.0) are expected to behave."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         VERSION,
         init_container(r"{release}", r"format-certs", 0.3, "indy-format-certs"),
         init_container(r"{release}", r"add-org", 0.5, "indy-add-org"),
-        # The ports are settings.node.port and settings.client.port. The log of consensus: indy-plenum,
-        # plenum/server/node.py; the chart turns on the log on stdout.
+        # The ports come from settings.node.port and settings.client.port. The consensus log line is from indy-plenum,
+        # plenum/server/node.py; the chart enables logging to stdout.
         server_container(
             r"{release}",
             r"indy-node",

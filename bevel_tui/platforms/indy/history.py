@@ -1,7 +1,7 @@
-"""The history of a running Indy pool: the ports of all nodes that it has ever listed.
+"""Track the ports of every node that a running Indy pool has ever listed.
 
-The pool refuses a node with the address of another one, even if that one no longer runs
-[indy-plenum: server/request_handlers/node_handler.py]. So each node keeps its ports for good.
+The pool rejects a node that has the same address as another, even if the other is no longer running [indy-plenum:
+server/request_handlers/node_handler.py]. A node's ports can therefore never be reused.
 """
 
 from __future__ import annotations
@@ -16,21 +16,21 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import p2p_ports, p2p_range, parse_ports
 from bevel_tui.records.network import Network
 
-#: entry of the ConfigMap; earlier versions do not write it
+#: the data key in the ConfigMap; earlier versions of bevel-tui did not write it
 _KEY = "pool-ports.json"
 
 
 def list_ports(past: PermanentFacts) -> PortMap:
-    """The first port of each node that the pool may list now, by (cluster, namespace, release)."""
-    # an earlier version stored no ports: it assigned them by position, and the genesis has the first ones
+    """Return the first port of each node that the pool may currently list, keyed by (cluster, namespace, release)."""
+    # earlier versions did not store ports but assigned them by position, and the genesis has the original ones
     return dict(past.ledger or {**p2p_ports(past.applied), **p2p_ports(past.founding)})
 
 
 def after(past: PermanentFacts, network: Network) -> PortMap:
-    """The first port of all nodes that the pool has listed, by (cluster, namespace, release).
+    """Return the first port of every past and planned node, keyed by (cluster, namespace, release).
 
-    New nodes get the lowest free ports. As in `names_and_ports.p2p_ports`, ports continue past the end of a range that is too
-    short.
+    New nodes get the lowest free ports. As in `names_and_ports.p2p_ports`, ports are allocated past the end of the
+    range if it is too short.
     """
     ports = list_ports(past)
     preserved_ports = given_ports(network)
@@ -49,7 +49,10 @@ def after(past: PermanentFacts, network: Network) -> PortMap:
 
 
 def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> object:
-    """Forget the nodes that a failed run has never installed. Other operators would not, so with them, all count."""
+    """Return the history without the nodes that a failed deployment never installed.
+
+    If the network has other operators, keep all nodes, because their histories would still include them.
+    """
     if past.completed is None or not all(organization.managed for organization in past.applied.organizations):
         return past.ledger
     added = p2p_ports(past.applied).keys() - p2p_ports(past.completed).keys() - p2p_ports(past.founding).keys()
@@ -60,16 +63,16 @@ def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> object:
 
 
 def grew(past: PermanentFacts) -> bool:
-    """Whether a member needs the recorded past, because nodes have other ports than the preset alone gives them."""
+    """Return whether members need the recorded state, because the ports differ from what the preset alone implies."""
     ports = after(past, past.applied)
     return any(ports[node] != port for node, port in p2p_ports(past.applied).items())
 
 
 def to_data(ledger: PortMap) -> dict[str, str]:
-    """Convert the history to entries of a ConfigMap."""
+    """Serialize the history as ConfigMap data."""
     return {_KEY: json.dumps({"/".join(node): port for node, port in sorted(ledger.items())}, indent=1)}
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> PortMap:
-    """Read the history from these entries. Raises ValueError for invalid data."""
+    """Parse the history from ConfigMap data. Raise ValueError if the data is invalid."""
     return parse_ports(data.get(_KEY, ""))

@@ -1,4 +1,4 @@
-"""Transactions of Indy's ledgers, from the answers of a node to GET_TXN. Pure."""
+"""Parse the transactions of Indy's ledgers from a node's responses to GET_TXN (no I/O)."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 from bevel_tui.records.objects import JsonView
 
-#: the names of the ledgers, and their numbers in requests [plenum: common/constants.py]
+#: the ledgers' names and their IDs in requests [plenum: common/constants.py]
 LEDGERS = {"domain": 1, "pool": 0, "config": 2}
 #: [plenum: common/transactions.py; indy-node: indy_common/transactions.py]
 _TYPES = {
@@ -38,32 +38,32 @@ _TYPES = {
 }
 #: the roles of identities [indy-node: indy_common/constants.py]
 _ROLES = {"0": "TRUSTEE", "2": "STEWARD", "101": "ENDORSER", "201": "NETWORK_MONITOR"}
-#: characters of one value that are shown
-_LONGEST = 300
+#: how many characters of each value to show
+_MAX_VALUE_LENGTH = 300
 
 
 def read_size(answer: Mapping[str, object]) -> int:
-    """The number of transactions in a ledger, from any answer of it. An empty ledger has no first transaction."""
+    """Return a ledger's size from any GET_TXN response, or 0 if the ledger is empty and the response has no data."""
     return JsonView(answer).number("data", "ledgerSize")
 
 
 def read_entry(ledger: str, answer: Mapping[str, object], organizations: Mapping[str, str]) -> LedgerBlock | None:
-    """The transaction as a block of its own. None if the ledger does not have it yet.
+    """Parse a transaction as a block of its own, or return None if the ledger does not have it yet.
 
-    `organizations`: the names in the preset by DID.
+    `organizations` maps DIDs to the organization names in the preset.
     """
     document = JsonView(answer).part("data")
     if "txn" not in document:
         return None
     transaction = document.part("txn")
-    about = document.part("txnMetadata")
-    number = about.number("seqNo") or int(JsonView(answer)["seqNo"])
+    metadata = document.part("txnMetadata")
+    number = metadata.number("seqNo") or int(JsonView(answer)["seqNo"])
     sender = transaction.text("metadata", "from")
     content = transaction.part("data")
     kind = _TYPES.get(str(transaction.get("type")), f"type {transaction.get('type')}")
-    time = about.get("txnTime")
+    time = metadata.get("txnTime")
     entry = LedgerTransaction(
-        id=str(about.get("txnId") or number),
+        id=str(metadata.get("txnId") or number),
         kind=f"{kind} {subject}" if (subject := _find_subject(content)) else kind,
         sender=sender,
         organization=organizations.get(sender, ""),
@@ -79,9 +79,10 @@ def read_entry(ledger: str, answer: Mapping[str, object], organizations: Mapping
 
 
 def list_validators(answers: Iterable[Mapping[str, object]]) -> dict[str, str]:
-    """The alias of each node that the pool counts, by its key, from all transactions of the pool ledger in their order.
+    """Return the aliases of the pool's active validators, keyed by node key.
 
-    A transaction changes only the fields that it has. One with empty `services` demotes its node.
+    `answers` must contain all transactions of the pool ledger, in order. Each transaction only updates the fields it
+    contains, and one with empty `services` demotes its node.
     """
     nodes: dict[str, dict[str, object]] = {}
     for answer in answers:
@@ -94,7 +95,7 @@ def list_validators(answers: Iterable[Mapping[str, object]]) -> dict[str, str]:
 
 
 def _find_subject(content: JsonView) -> str:
-    """What a transaction is about, for a list: the alias of a node or identity, or the name of a schema."""
+    """Return a short label for a transaction: the alias of a node or identity, or the name of a schema."""
     names = content.part("data")
     name = names.get("alias") or names.get("name") or content.get("alias") or content.get("dest") or content.get("id")
     return " ".join(str(word) for word in (name, names.get("version")) if word)
@@ -115,4 +116,4 @@ def _describe_content(content: Mapping[str, object]) -> dict[str, DetailValue]:
 
 
 def _shorten(text: str) -> str:
-    return text if len(text) <= _LONGEST else f"{text[:_LONGEST]}…"
+    return text if len(text) <= _MAX_VALUE_LENGTH else f"{text[:_MAX_VALUE_LENGTH]}…"

@@ -1,6 +1,6 @@
-"""The nodes that an Indy pool lists. Pure.
+"""Determine which nodes an Indy pool counts as members (no I/O).
 
-The pool counts a node until its steward or a trustee demotes it, and Bevel has no chart for that transaction.
+A node remains a member until its steward or a trustee demotes it, and Bevel has no chart for that transaction.
 """
 
 from __future__ import annotations
@@ -18,11 +18,14 @@ from bevel_tui.records.network import Network, Organization
 
 STEWARDS = "stewards"
 ROLES = ("steward",)
-_ADVICE = "first add stewards, or let a trustee demote these nodes (a NODE transaction with empty `services`)"
+_ADVICE = "first add stewards, or have a trustee demote these nodes (a NODE transaction with empty `services`)"
 
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """Every steward that has joined, and those that join now. Keys stay as long as their organization does."""
+    """Yield the pool's membership: every steward that has ever joined, plus those that are joining now.
+
+    A steward's keys are retained for as long as its organization exists.
+    """
     owners = {
         (owner.cluster, namespace_of(network, owner), release.name): owner.name
         for network in (past.founding, past.deployed, past.applied, wanted)
@@ -51,4 +54,4 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
 def find_key(
     organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
 ) -> None:
-    """None, because the pool binds each key to an alias for ever, and the alias is the name of the release."""
+    """Return None, because the pool permanently binds each key to an alias, which is the release name."""

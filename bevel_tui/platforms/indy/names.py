@@ -1,4 +1,4 @@
-"""The names in an Indy network: releases, and the trustee that is responsible for each organization."""
+"""Release names for an Indy network, and which trustee is responsible for each organization."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ CLIENTS = "indy-client"
 
 
 def indy_roles(organization: Organization) -> IndyRoles:
-    """The organization's Indy identities, with the model's defaults for missing values."""
+    """Return the organization's Indy identities, using the model's defaults for missing values."""
     return organization.nodes("indy", IndyRoles)
 
 
 def releases(network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
-    """The releases of an Indy organization, in the order of their installation.
+    """Return an Indy organization's releases in installation order.
 
-    Keys, genesis, one node for each steward, and the registration of each endorser for which the organization's
-    trustee is responsible. A steward's release has the name of its identity, because the node finds its keys by that
-    name.
+    These are the keys, the genesis, one node per steward, and a registration for each endorser that the organization's
+    trustee is responsible for. A steward's release is named after its identity, because the node looks up its keys by
+    that name.
     """
     stewards = range(indy_roles(organization).stewards)
     endorsers = [
@@ -45,17 +45,19 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
 
 
 def trustee_of(network: Network, organization: Organization) -> Organization:
-    """The organization whose trustee is responsible for this one's stewards and endorser: itself or the founder."""
+    """Return the organization whose trustee is responsible for the stewards and endorser of `organization`.
+
+    This is the organization itself if it has a trustee, and the founder otherwise.
+    """
     return organization if indy_roles(organization).trustee else founder(network)
 
 
 def hosts(network: Network, organization: Organization, release: NamedRelease, ports: PortMap) -> tuple[NamedHost, ...]:
-    """Always empty, because nodes find each other by address."""
+    """Return no hosts, because Indy nodes find each other by IP address."""
     return ()
 
 
 def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str, str, int]]:
-    """Triples (kind, name, limit) for the objects that the charts name after a release. A Job's name becomes a label
-    of its pods."""
+    """Yield (kind, name, length limit) for the objects that the charts name after a release."""
     if release.chart == "indy-node":
         yield "StatefulSet", release.name, STATEFUL_SET

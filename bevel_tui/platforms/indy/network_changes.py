@@ -1,4 +1,4 @@
-"""Steps for Indy networks that have changed since their genesis: stewards of later organizations join a running pool.
+"""Plan changes to a running Indy network, in which the stewards of new organizations join the existing pool.
 
 The genesis does not change. A trustee registers each new steward, whose node then adds itself to the pool.
 """
@@ -13,5 +13,5 @@ from bevel_tui.records.steps import Step
 
 
 def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
-    """All steps except the gateways'. `ports` is not used, because the pool's history has the ports of stewards."""
+    """Return all steps except those for the gateways. `ports` is ignored in favour of the pool's recorded ports."""
     return list(planner.steps(network, history.after(past, network), past))

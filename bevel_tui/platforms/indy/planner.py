@@ -1,8 +1,8 @@
-"""The steps of a Hyperledger Indy network.
+"""Plan the deployment steps of a Hyperledger Indy network.
 
-Every organization creates the keys of its identities. The founder creates the genesis from the public keys of all
-organizations and the addresses of their gateways, so these addresses must be known first. Handoffs copy the genesis
-to the other organizations, and all stewards form the pool. Finally, trustees register the endorsers.
+Every organization creates the keys for its identities. The founder builds the genesis from all organizations' public
+keys and gateway addresses, so those addresses must be known first. Handoffs copy the genesis to the other
+organizations, and the stewards then form the pool. Finally, the trustees register the endorsers.
 """
 
 from __future__ import annotations
@@ -45,19 +45,19 @@ from bevel_tui.records.steps import (
 behaviours = BEHAVIOURS
 manifests = expected_objects.manifests
 
-#: patches that releases of version 0.1.0 do not have
+#: patches that bevel-tui 0.1.0 did not apply
 _LATER_PATCHES = frozenset({KEYS_OF_ONE_RUN, REGISTERED_ONCE})
-#: its Jobs would install curl from an Ubuntu that has ended, and download kubectl
+#: the key chart's Jobs would otherwise install curl from an end-of-life Ubuntu release, and download kubectl
 _KEY_CONTAINERS = {
     "ghcr.io/hyperledger/bevel-indy-key-mgmt": ContainerChange(programs=("kubectl", "curl")),
     BEVEL_ALPINE: WITH_TOOLS,
 }
 
 IMAGES = "ghcr.io/hyperledger"
-#: ports of a node inside its cluster, as in the charts' samples for Ambassador
+#: a node's in-cluster ports, as in the charts' Ambassador samples
 _INNER_PORTS = {"node": 9711, "client": 9712}
 
-#: public keys of an identity: chart file -> (suffix of the Secret's name, member of its JSON value)
+#: an identity's public keys: chart file -> (suffix of the Secret's name, field in its JSON value)
 IDENTITY_FILES = {"did": ("identity-public", "did"), "verkey": ("node-public-verif-keys", "verification-key")}
 STEWARD_FILES = {
     **IDENTITY_FILES,
@@ -65,7 +65,7 @@ STEWARD_FILES = {
     "blspub": ("node-public-bls-keys", "bls-public-key"),
 }
 
-#: suffixes of all Secrets of an identity, each with the single key `value`
+#: the name suffixes of an identity's Secrets, each of which has the single data key `value`
 PUBLIC_SECRETS = (
     "identity-public",
     *(f"node-public-{what}-keys" for what in ("public", "verif", "bls")),
@@ -79,7 +79,7 @@ PRIVATE_SECRETS = (
 
 
 class _IndyPlanner(NetworkPlanner):
-    """Stewards of organizations that came after the genesis join with transactions."""
+    """Plans an Indy network. Stewards of organizations that are not in the genesis join through transactions."""
 
     name = "indy"
     behaviours = BEHAVIOURS
@@ -101,7 +101,7 @@ class _IndyPlanner(NetworkPlanner):
                     pool = self.steward_ids(network.organizations)
                     name = f"{release.name.removesuffix('-endorser-id')}-endorser"
                     yield from self.registration(organization, release, name, "ENDORSER", pool)
-        for joining in self.vouched.get(organization.name, ()):
+        for joining in self.organizations_by_trustee.get(organization.name, ()):
             for steward in () if self.in_genesis(joining) else self.stewards(joining):
                 release = NamedRelease(f"{steward}-id", "identity", "indy-register-identity")
                 pool = self.steward_ids(filter(self.in_genesis, network.organizations))
@@ -111,31 +111,31 @@ class _IndyPlanner(NetworkPlanner):
 
     @cached_property
     def named(self) -> dict[str, tuple[NamedRelease, ...]]:
-        """The releases of every organization, by its name."""
+        """Each organization's releases, keyed by organization name."""
         return {o.name: releases(self.network, o) for o in self.network.organizations}
 
     def stewards(self, organization: Organization) -> tuple[str, ...]:
-        """The identities of an organization's stewards, which are also the names of their releases."""
+        """Return the identities of an organization's stewards, which are also their release names."""
         return tuple(r.name for r in self.named[organization.name] if r.role == "steward")
 
     @cached_property
-    def vouched(self) -> dict[str, list[Organization]]:
-        """The organizations for whose stewards and endorser a trustee is responsible, by the trustee's organization."""
-        organizations_by_trustee: dict[str, list[Organization]] = {}
+    def organizations_by_trustee(self) -> dict[str, list[Organization]]:
+        """The organizations that each trustee is responsible for, keyed by the name of the trustee's organization."""
+        groups: dict[str, list[Organization]] = {}
         for organization in self.network.organizations:
-            organizations_by_trustee.setdefault(trustee_of(self.network, organization).name, []).append(organization)
-        return organizations_by_trustee
+            groups.setdefault(trustee_of(self.network, organization).name, []).append(organization)
+        return groups
 
     def in_genesis(self, organization: Organization) -> bool:
-        """Whether the genesis contains an organization's identities."""
+        """Return whether the genesis contains an organization's identities."""
         return any(member.name == organization.name for member in self.founding.organizations)
 
     def steward_ids(self, organizations: Iterable[Organization]) -> tuple[str, ...]:
-        """The steps of these organizations' stewards."""
+        """Return the step IDs of these organizations' stewards."""
         return tuple(self.id(owner, name) for owner in organizations for name in self.stewards(owner))
 
     def of_role(self, organization: Organization, role: str) -> str:
-        """The step of an organization's only release of a role."""
+        """Return the step ID of an organization's only release with the given role."""
         return self.id(organization, next(r.name for r in self.named[organization.name] if r.role == role))
 
     def release(
@@ -148,7 +148,7 @@ class _IndyPlanner(NetworkPlanner):
         values = shared_chart_values.with_images(self.network, values, *sub_charts)
         finished = self.finish_step(self.start_step(organization, release, values=values, patches=patches, **more))
         if _LATER_PATCHES.intersection(finished.patches):
-            # a Job that has run already needs no upgrade for a patch of its script
+            # a patch to the script is no reason to upgrade a Job that has already run
             earlier_patches = tuple(patch for patch in finished.patches if patch not in _LATER_PATCHES)
             finished = replace(finished, earlier=(EarlierForm(finished.values, earlier_patches),))
         if release.role == "keys" and self.network.has_current_defaults:
@@ -158,7 +158,10 @@ class _IndyPlanner(NetworkPlanner):
     # ------------------------------------------------------------ keys
 
     def keys(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
-        """The keys of all identities of an organization. It is the namespace's first release."""
+        """Return the step that creates the keys for an organization's identities.
+
+        It is the namespace's first release.
+        """
         name = organization.name
         roles = indy_roles(organization)
         stewards = self.stewards(organization)
@@ -166,12 +169,12 @@ class _IndyPlanner(NetworkPlanner):
             f"{name}-{role}" if has else "" for role, has in (("trustee", roles.trustee), ("endorser", roles.endorser))
         )
         identities = {
-            # set even if empty, because the chart's default is a trustee of Bevel's sample (values.yaml)
+            # set even if empty, because the chart defaults to Bevel's sample trustee (values.yaml)
             "trustee": trustee,
             "endorser": endorser,
             "stewards": list(stewards),
         }
-        everyone = [identity for identity in (trustee, endorser, *stewards) if identity]
+        all_identities = [identity for identity in (trustee, endorser, *stewards) if identity]
         return self.release(
             organization,
             release,
@@ -182,11 +185,13 @@ class _IndyPlanner(NetworkPlanner):
                 "settings": {"removeKeysOnDelete": False, "identities": identities},
             },
             needs=release_steps.first_needs(self.network, organization),
-            produces=tuple(product for identity in everyone for product in self.key_products(organization, identity)),
+            produces=tuple(
+                product for identity in all_identities for product in self.key_products(organization, identity)
+            ),
         )
 
     def key_products(self, organization: Organization, identity: str) -> Iterator[Produced]:
-        """The Secrets of an identity, each either public or private. They are kept as long as the ledger."""
+        """Yield an identity's public and private Secrets, which are retained for as long as the ledger exists."""
         for suffix in (*PUBLIC_SECRETS, *PRIVATE_SECRETS):
             private = ("value",) if suffix in PRIVATE_SECRETS else ()
             yield Produced(self.locate(organization, "Secret", f"{identity}-{suffix}"), ("value",), private, keep=True)
@@ -194,7 +199,7 @@ class _IndyPlanner(NetworkPlanner):
     # ------------------------------------------------------------ genesis
 
     def public_keys(self, target: Organization, release: NamedRelease) -> Iterator[HandoffStep]:
-        """Copy the public keys of every trustee and steward to the founder."""
+        """Yield the handoffs that copy the public keys of every trustee and steward to the founder."""
         for source in filter(self.in_genesis, self.network.organizations):
             if indy_roles(source).trustee:
                 yield from self.identity(source, f"{source.name}-trustee", IDENTITY_FILES, target, release.name)
@@ -209,7 +214,7 @@ class _IndyPlanner(NetworkPlanner):
         target: Organization,
         release: str,
     ) -> Iterator[HandoffStep]:
-        """One handoff for each chart file. It copies one member of a Secret that contains only public keys."""
+        """Yield one handoff per chart file, each copying one field from a Secret that only contains public keys."""
         for file, (secret, member) in files.items():
             yield HandoffStep(
                 id=handoff_id(f"{identity}-{file}", source.name, release if release != "genesis" else target.name),
@@ -225,7 +230,10 @@ class _IndyPlanner(NetworkPlanner):
             )
 
     def genesis_handoffs(self, target: Organization, release: NamedRelease) -> tuple[HandoffStep, ...]:
-        """Copy the founder's genesis to another organization. They are frozen, because a genesis never changes."""
+        """Return the handoffs that copy the founder's genesis to `target`.
+
+        They are frozen, as a genesis never changes.
+        """
         source = founder(self.network)
         return tuple(
             HandoffStep(
@@ -248,7 +256,7 @@ class _IndyPlanner(NetworkPlanner):
         network = self.network
         primary = organization.name == founder(network).name
         settings: dict[str, object] = {
-            # kept with the keys; a later genesis Job accepts it (GENESIS_ONCE)
+            # retained along with the keys; a later genesis Job accepts it (GENESIS_ONCE)
             "removeGenesisOnDelete": False,
             "secondaryGenesis": not primary,
         }
@@ -270,7 +278,7 @@ class _IndyPlanner(NetworkPlanner):
         )
 
     def trustee(self, organization: Organization) -> dict[str, object]:
-        """A trustee in the genesis, with the stewards for which it is responsible."""
+        """Return the genesis values for a trustee and the stewards it is responsible for."""
         return {
             "name": f"{organization.name}-trustee",
             "stewards": [
@@ -280,7 +288,7 @@ class _IndyPlanner(NetworkPlanner):
                     "nodePort": self.find_port(steward, name),
                     "clientPort": self.find_port(steward, name) + 1,
                 }
-                for steward in self.vouched.get(organization.name, ())
+                for steward in self.organizations_by_trustee.get(organization.name, ())
                 if self.in_genesis(steward)
                 for name in self.stewards(steward)
             ],
@@ -291,7 +299,7 @@ class _IndyPlanner(NetworkPlanner):
     def steward(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         network = self.network
         founder = self.in_genesis(organization)
-        everything = self.global_values(organization, proxy={"provider": network.gateway.type})
+        global_tree = self.global_values(organization, proxy={"provider": network.gateway.type})
         sides = {
             side: {"publicIp": self.public_ip(organization), "port": inner, "externalPort": outer}
             for side, inner, outer in self.list_ports(organization, release.name)
@@ -302,7 +310,7 @@ class _IndyPlanner(NetworkPlanner):
             release,
             {
                 # the node reads its keys from Secrets in both vault modes
-                "global": {key: value for key, value in everything.items() if key != "vault"},
+                "global": {key: value for key, value in global_tree.items() if key != "vault"},
                 "storage": self.storage_values(organization, keys="512Mi", data="4Gi"),
                 "image": {"indyNode": image},
                 "settings": {
@@ -321,36 +329,44 @@ class _IndyPlanner(NetworkPlanner):
         return apply_pod_policy(step, token_for=("format-certs",)) if organization.is_closed else step
 
     def joining_needs(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
-        """A steward outside the genesis adds its node itself, so it must be registered, and its address must be
-        known."""
+        """Return the extra dependencies of a steward that is not in the genesis.
+
+        It adds its own node to the pool, so it must already be registered and its address must be known.
+        """
         registered = self.id(trustee_of(self.network, organization), f"{release.name}-id")
         return (registered, *self.address_needs([organization]))
 
-    # ------------------------------------------------------------ addresses: no host names, and two ports for each steward
+    # ------------------------------------------------------------ addresses (IP only, two ports per steward)
 
     def public_ip(self, organization: Organization) -> str | ClusterFact:
-        """The IP address of an organization's stewards: from the preset, or else a fact that its cluster provides."""
+        """Return the IP address of an organization's stewards, or a fact to look up in the cluster if the preset has
+        none.
+        """
         fact = ClusterFact("gateway-address" if self.exposed else "node-address", cluster=organization.cluster)
         cluster = self.network.cluster(organization.cluster)
         return cluster.public_ip or cluster.gateway_address or fact
 
     def address_needs(self, organizations: Iterable[Organization]) -> tuple[str, ...]:
-        """The steps that find the addresses of the gateways in front of these organizations' stewards."""
+        """Return the IDs of the steps that look up the gateway addresses for these organizations' stewards."""
         if not self.exposed:
             return ()
         clusters = (self.network.cluster(o.cluster) for o in organizations if indy_roles(o).stewards)
         return tuple(dict.fromkeys(address_step_id(c.name) for c in clusters if c.public_ip is None))
 
     def list_ports(self, organization: Organization, steward: str) -> Iterator[tuple[str, int, int]]:
-        """For other nodes and for clients: the side, the Service's port, and the port at the gateway or at the cluster's nodes.
+        """Yield (side, Service port, external port) for a steward's node port and client port.
 
-        Without a gateway, both ports are equal (README, values/noproxy-and-novault).
+        The external port is on the gateway. Without a gateway, it is on the Kubernetes nodes and equals the Service
+        port (README, values/noproxy-and-novault).
         """
         for outer, (side, inner) in enumerate(_INNER_PORTS.items(), self.find_port(organization, steward)):
             yield side, inner if self.exposed else outer, outer
 
     def endpoints(self, organization: Organization, steward: str) -> Iterator[Endpoint]:
-        """The two raw TCP endpoints of a steward. One that the genesis does not name has its key only in its own Secret."""
+        """Yield a steward's two raw TCP endpoints.
+
+        Its public key comes from the genesis, or from its own Secret if it joined later.
+        """
         genesis = (self.locate(organization, "ConfigMap", "ptg"), GENESIS["ptg"])
         own_key = (self.locate(organization, "Secret", f"{steward}-node-public-verif-keys"), "value")
         is_recorded = self.in_genesis(organization)
@@ -373,9 +389,9 @@ class _IndyPlanner(NetworkPlanner):
     def registration(
         self, organization: Organization, release: NamedRelease, identity: str, role: str, pool: tuple[str, ...]
     ) -> Iterator[Step]:
-        """Register an identity on the ledger, in the trustee's namespace, after the steps in `pool`.
+        """Yield the steps that register an identity from the trustee's namespace, once the steps in `pool` are done.
 
-        Handoffs copy the identity's public keys to the trustee.
+        They include the handoffs that copy the identity's public keys to the trustee.
         """
         source = next(o for o in self.network.organizations if identity in (f"{o.name}-endorser", *self.stewards(o)))
         handoffs = tuple(self.identity(source, identity, IDENTITY_FILES, organization, release.name))

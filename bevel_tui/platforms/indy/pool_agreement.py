@@ -1,7 +1,7 @@
-"""Compare the domain ledgers of an Indy pool's nodes between all clusters. Pure.
+"""Compare the domain ledgers of an Indy pool's nodes across all clusters (no I/O).
 
-A node reports the size and the root hash of its ledger, and the newest state that the pool has signed. An idle pool
-signs its state every five minutes.
+Each node reports its ledger's size and root hash, and the latest state that the pool has signed. An idle pool signs its
+state every five minutes.
 """
 
 from __future__ import annotations
@@ -14,24 +14,25 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import JsonView
 
 POOL = "ledger-pool"
-#: facts of `protocol`: number of transactions, their root hash, the time of the pool's signature (Unix time), the
-#: number of nodes that signed, the signature's age in seconds, and the time of the request (seconds of this machine's
-#: clock)
+#: fact keys in the `protocol` result: the number of transactions, their root hash, when the pool last signed (Unix
+#: time), how many nodes signed, the signature's age in seconds, and when the request was sent (this machine's clock)
 SIZE = "transactions"
 ROOT = "root"
 SIGNED = "signed-at"
 SIGNERS = "signers"
 AGE = "signed-age"
 ASKED = "asked-at"
-#: seconds until a transaction has reached every node
-SPREADS = 2.0
-#: seconds after which an idle pool must have signed again, even if two rounds are lost [plenum:
-#: STATE_FRESHNESS_UPDATE_INTERVAL]
-STALE = 3 * 300.0
+#: how long a transaction takes to reach every node
+PROPAGATION_SECONDS = 2.0
+#: how long an idle pool can go without signing, allowing for two lost rounds [plenum: STATE_FRESHNESS_UPDATE_INTERVAL]
+STALE_SECONDS = 3 * 300.0
 
 
 def read_facts(document: Mapping[str, object], *, now: float, asked: float) -> dict[str, str]:
-    """Read the facts from a node's answer to GET_TXN. `now` is Unix time. Raises KeyError, TypeError or ValueError."""
+    """Extract the ledger facts from a node's response to GET_TXN. `now` is the current Unix time.
+
+    Raise KeyError, TypeError or ValueError if the response is malformed.
+    """
     answer = JsonView(document)
     data = answer["data"]
     ledger_facts = {SIZE: str(int(data["ledgerSize"])), ROOT: str(data["rootHash"]), ASKED: f"{asked:.3f}"}
@@ -52,7 +53,7 @@ class _PoolMember:
     size: int
     root: str
     asked: float
-    #: seconds since the pool signed the node's newest state; None: it has not signed any yet
+    #: seconds since the pool signed the node's latest state, or None if it has not signed any yet
     age: float | None
 
 
@@ -66,9 +67,9 @@ def _find_reporting_nodes(results: Iterable[CheckResult]) -> list[_PoolMember]:
 
 
 def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
-    """One result for each node of a cluster that differs from the majority, or else one for all of them.
+    """Return a result for each node in `cluster` that disagrees with the majority, or one OK result if none does.
 
-    Empty if no node of the cluster reports its ledger.
+    Return an empty list if no node in the cluster reports its ledger.
     """
     nodes = _find_reporting_nodes(results)
     cluster_nodes = [node for node in nodes if node.result.cluster == cluster]
@@ -83,35 +84,37 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
 
 
 def _find_problem(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResult | None:
-    usual_root, count = Counter(other.root for other in nodes if other.size == node.size).most_common(1)[0]
-    if usual_root != node.root and count > 1:
+    majority_root, count = Counter(other.root for other in nodes if other.size == node.size).most_common(1)[0]
+    if majority_root != node.root and count > 1:
         return _make_result(
             node,
             "ledger-fork",
             f"its {node.size} transactions differ from those of the other nodes",
-            (f"its root: {node.root}", f"most nodes: {usual_root}"),
+            (f"its root: {node.root}", f"most nodes: {majority_root}"),
             "Delete this steward node's data, but keep its keys. The node then downloads the ledger from the other nodes.",
         )
-    front = max(
-        (other for other in nodes if other.asked + SPREADS <= node.asked), key=lambda other: other.size, default=node
+    most_advanced = max(
+        (other for other in nodes if other.asked + PROPAGATION_SECONDS <= node.asked),
+        key=lambda other: other.size,
+        default=node,
     )
-    if front.size > node.size:
+    if most_advanced.size > node.size:
         return _make_result(
             node,
             "ledger-behind",
-            f"it is behind: it has {node.size} transactions, but {front.result.target} has {front.size}",
+            f"it is behind: it has {node.size} transactions, but {most_advanced.result.target} has {most_advanced.size}",
             (),
             "Check the node's log to see whether it can reach the other nodes at the addresses in the genesis. A node that has just started "
             "catches up automatically.",
         )
-    return _judge_signature(node, nodes)
+    return _check_signature_age(node, nodes)
 
 
-def _judge_signature(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResult | None:
-    if node.age is None or node.age < STALE:
+def _check_signature_age(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResult | None:
+    if node.age is None or node.age < STALE_SECONDS:
         return None
     minutes = f"{node.age / 60:.0f} minutes"
-    if all(other.age is None or other.age >= STALE for other in nodes):
+    if all(other.age is None or other.age >= STALE_SECONDS for other in nodes):
         return _make_result(
             node,
             "ledger-no-quorum",
@@ -143,14 +146,14 @@ def _make_result(node: _PoolMember, code: str, summary: str, evidence: tuple[str
 
 
 def describe_transactions(results: Iterable[CheckResult]) -> Iterator[str]:
-    """The common state of all nodes, for the line about the ledger. Empty if no node reports its ledger."""
+    """Yield a summary of the nodes' shared state for the ledger status line, if any node reported its ledger."""
     nodes = _find_reporting_nodes(results)
     if not nodes:
         return
     size = min(node.size for node in nodes)
     signers = max((int(node.result.facts.get(SIGNERS, 0)) for node in nodes), default=0)
     signed = f"; {signers} signed the latest state" if signers else ""
-    # nodes without an answer are not counted
+    # nodes that did not respond are not counted
     if len(nodes) > 1:
         yield f"{len(nodes)} nodes have the same transactions ({size}{signed})"
     else:

@@ -1,4 +1,4 @@
-"""Requests for Indy's nodes. Both of their ports send a greeting first, and the client port also answers requests."""
+"""Probes for Indy nodes. Both ports send a ZeroMQ greeting, and the client port also responds to requests."""
 
 from __future__ import annotations
 
@@ -13,24 +13,24 @@ from bevel_tui.platforms.indy.ledger_transactions import LEDGERS
 from bevel_tui.platforms.indy.pool_agreement import SIZE, read_facts
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, connected
 
-#: ZMTP's signature, the first bytes of both sides [rfc.zeromq.org/spec/23, Greeting]
+#: the ZMTP signature, which both sides send first [rfc.zeromq.org/spec/23, Greeting]
 _SIGNATURE = 10
 _FIRST = 0xFF
 _LAST = 0x7F
 
 
 async def zmq_greeting(target: Target) -> ProbeResult:
-    """Connect and wait for the greeting of a ZeroMQ socket. Indy's nodes send it on both of their ports."""
+    """Connect and wait for the ZeroMQ greeting, which Indy nodes send on both of their ports."""
     phases: dict[str, float] = {}
     place = f"port {target.port}"
     async with connected(target, phases) as (reader, _):
         try:
             first = await asyncio.wait_for(reader.readexactly(_SIGNATURE), target.timeout)
         except TimeoutError as error:
-            message = f"{place} accepts the connection, but does not respond: it is not an Indy node"
+            message = f"{place} accepts the connection but does not respond, so it is not an Indy node"
             raise ProbeError("backend", message, evidence=target.route, phases=phases) from error
         except (OSError, asyncio.IncompleteReadError) as error:
-            message = f"{place} accepts the connection, but closes it immediately"
+            message = f"{place} accepts the connection but closes it immediately"
             raise ProbeError("backend", message, evidence=target.route, phases=phases) from error
     if (first[0], first[-1]) != (_FIRST, _LAST):
         message = f"the server at {place} is not an Indy node"
@@ -38,25 +38,24 @@ async def zmq_greeting(target: Target) -> ProbeResult:
     return ProbeResult(f"an Indy node is responding at {place}", target.route, phases)
 
 
-#: GET_TXN [plenum: common/constants.py], and the identifier for reading without an identity [indy-sdk: domain/did.rs]
+#: the GET_TXN request type [plenum: common/constants.py], and the DID for anonymous reads [indy-sdk: domain/did.rs]
 _GET_TXN = "3"
-_ANYBODY = "LibindyDid111111111111"
+_ANONYMOUS_DID = "LibindyDid111111111111"
 
 
 async def pool_member(target: Target, verkey: str) -> ProbeResult:
-    """Request the first transaction of a node's domain ledger. The answer contains the ledger's size and root hash,
-    too.
+    """Probe a node by requesting the first transaction of its domain ledger.
 
-    `verkey` is the node's key in the genesis.
+    The response also includes the ledger's size and root hash. `verkey` is the node's key in the genesis.
     """
     greeted = await zmq_greeting(target)
     asked_at = time.monotonic()
-    answer = await request_transaction(target, verkey, "domain", 1, greeted.phases)
+    response = await request_transaction(target, verkey, "domain", 1, greeted.phases)
     try:
-        ledger_facts = read_facts(answer, now=time.time(), asked=asked_at)
+        ledger_facts = read_facts(response, now=time.time(), asked=asked_at)
     except (KeyError, TypeError, ValueError, AttributeError) as error:
         message = f"the Indy node on port {target.port} did not return its ledger"
-        evidence = (*target.route, f"response: {json.dumps(answer)[:200]}")
+        evidence = (*target.route, f"response: {json.dumps(response)[:200]}")
         raise ProbeError("answer", message, evidence=evidence, phases=greeted.phases) from error
     phases = {**greeted.phases, "first-byte": time.monotonic() - asked_at}
     return ProbeResult(
@@ -70,19 +69,27 @@ async def pool_member(target: Target, verkey: str) -> ProbeResult:
 async def request_transaction(
     target: Target, verkey: str, ledger: str, number: int, phases: dict[str, float]
 ) -> dict[str, object]:
-    """A node's answer to GET_TXN, encrypted by ZeroMQ with a new key. Raises ProbeError with these `phases`."""
+    """Send GET_TXN to a node over an encrypted ZeroMQ connection with a one-off key, and return the response.
+
+    Raise ProbeError, with `phases` attached, if the node rejects the request or does not respond.
+    """
     import zmq
     import zmq.asyncio
 
     operation = {"type": _GET_TXN, "data": number, "ledgerId": LEDGERS[ledger]}
-    request = {"reqId": secrets.randbits(32), "identifier": _ANYBODY, "protocolVersion": 2, "operation": operation}
+    request = {
+        "reqId": secrets.randbits(32),
+        "identifier": _ANONYMOUS_DID,
+        "protocolVersion": 2,
+        "operation": operation,
+    }
     address, port = target.dialer.route(target.via, target.port)
     with zmq.asyncio.Context() as context, context.socket(zmq.DEALER) as socket:
         socket.linger = 0
         public, secret = zmq.curve_keypair()
         socket.curve_publickey = public
         socket.curve_secretkey = secret
-        # nodes ignore a name that is not text [plenum: stp_zmq/zstack.py]
+        # nodes ignore a socket identity that is not text [plenum: stp_zmq/zstack.py]
         socket.identity = public
         socket.curve_serverkey = z85(curve_public(decode(verkey))).encode()
         socket.connect(f"tcp://{address}:{port}")
@@ -90,15 +97,15 @@ async def request_transaction(
             async with asyncio.timeout(target.timeout):
                 await socket.send(json.dumps(request).encode())
                 while True:
-                    answer = json.loads(await socket.recv())
-                    if answer.get("op") == "REPLY":
-                        return dict(answer["result"])
-                    if answer.get("op") in {"REQNACK", "REJECT"}:
-                        message = f"the Indy node on port {target.port} rejected a request: {answer.get('reason')}"
+                    response = json.loads(await socket.recv())
+                    if response.get("op") == "REPLY":
+                        return dict(response["result"])
+                    if response.get("op") in {"REQNACK", "REJECT"}:
+                        message = f"the Indy node on port {target.port} rejected a request: {response.get('reason')}"
                         raise ProbeError("answer", message, evidence=target.route, phases=phases)
         except TimeoutError as error:
             message = (
-                f"the Indy node on port {target.port} sends its greeting, but does not respond to requests: it has "
-                "just started, or its key does not match the key in the genesis"
+                f"the Indy node on port {target.port} sends its greeting but does not respond to requests; either it "
+                "has just started, or its key does not match the genesis"
             )
             raise ProbeError("answer", message, evidence=target.route, phases=phases) from error

@@ -1,4 +1,4 @@
-"""Rules for Indy: trustees, the number of stewards, identity names, and addresses in the genesis."""
+"""Validation rules for Indy presets: trustees, the number of stewards, identity names and genesis addresses."""
 
 from __future__ import annotations
 
@@ -12,19 +12,18 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 #: a pool of 3f + 1 stewards tolerates f failures
-LEAST_STEWARDS = 4
+MIN_STEWARDS = 4
 
-#: providers whose clusters mostly have a single node, so its address is also that of the cluster
-OF_ONE_NODE = frozenset({"minikube", "kind", "k3s"})
+#: providers whose clusters usually have a single Kubernetes node, so the node's address is also the cluster's
+SINGLE_NODE_PROVIDERS = frozenset({"minikube", "kind", "k3s"})
 
-#: words that the key generator refuses as an attack. They match between word boundaries, and a hyphen is a boundary.
+#: words that the key generator rejects as SQL injection. They match between word boundaries, which include hyphens.
 #: [images/indy-key-mgmt/src/identity_crypto_generator.py, prevent_injections]
 FORBIDDEN = re.compile(r"\b(?:SELECT|INSERT|UPDATE|DELETE|DROP|UNION|CREATE|ALTER|EXEC|--)\b", re.IGNORECASE)
 
 
 def check_trustees(network: Network) -> Iterator[PresetProblem]:
-    """The first organization needs a trustee for the genesis. The preset's model allows only one for each
-    organization."""
+    """Check that the first organization has a trustee for the genesis. The model already enforces at most one each."""
     if not indy.indy_roles(organizations.founder(network)).trustee:
         yield error(
             "trustee-missing",
@@ -35,14 +34,13 @@ def check_trustees(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_stewards(network: Network) -> Iterator[PresetProblem]:
-    """All organizations together need at least four stewards, which is Bevel's minimum. Each organization needs an
-    identity."""
+    """Check that the network has Bevel's minimum of four stewards, and that every organization has an identity."""
     count = sum(indy.indy_roles(o).stewards for o in network.organizations)
-    if count < LEAST_STEWARDS:
+    if count < MIN_STEWARDS:
         yield error(
             "stewards-few",
             ("organizations",),
-            f"{count} steward{'' if count == 1 else 's'} in total; an Indy pool needs {LEAST_STEWARDS} to tolerate one failure",
+            f"{count} steward{'' if count == 1 else 's'} in total; an Indy pool needs {MIN_STEWARDS} to tolerate one failure",
         )
     for i, organization in enumerate(network.organizations):
         roles = indy.indy_roles(organization)
@@ -55,7 +53,7 @@ def check_stewards(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_names(network: Network) -> Iterator[PresetProblem]:
-    """Names must not contain words of SQL. The key generator refuses them, so the keys Job would always fail."""
+    """Check that no organization name contains an SQL keyword, which would make Bevel's key generator fail."""
     for i, organization in enumerate(network.organizations):
         match = FORBIDDEN.search(f"{organization.name}-steward")
         if match:
@@ -67,8 +65,7 @@ def check_names(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_addresses(network: Network) -> Iterator[PresetProblem]:
-    """The genesis contains the address of every cluster with stewards, so these addresses must be unique and never
-    change."""
+    """Check that every cluster with stewards has a unique and stable address, because it goes into the genesis."""
     clusters_by_address: dict[str, str] = {}
     needed = names_and_ports.p2p_needed(network)
     for i, cluster in enumerate(network.clusters):
@@ -87,22 +84,22 @@ def check_addresses(network: Network) -> Iterator[PresetProblem]:
 
 
 def _report_missing_address(network: Network, i: int) -> Iterator[PresetProblem]:
-    """The problems of a cluster with stewards for which the preset has no address."""
+    """Warn if a cluster with stewards has no address in the preset and the detected one may not be stable."""
     cluster = network.clusters[i]
     path = ("clusters", i, "public_ip")
-    if network.gateway.type == "none" and cluster.provider not in OF_ONE_NODE:
+    if network.gateway.type == "none" and cluster.provider not in SINGLE_NODE_PROVIDERS:
         yield warning(
             "address-of-node",
             path,
-            f"the genesis permanently contains the address of a node in {cluster.name}; if the cluster has "
-            "several nodes, specify an address that routes to those nodes",
+            f"the genesis permanently records the address of one Kubernetes node in {cluster.name}; if it has "
+            "several nodes, specify an address that routes to them",
         )
     elif network.gateway.type != "none" and cluster.provider == "aws":
         yield warning(
             "address-aws",
             path,
-            "AWS load balancers have host names and changing addresses, but Indy's genesis requires a fixed IP "
-            "address: reserve Elastic IPs, add them to gateway_annotations, and specify one of them here",
+            "AWS load balancers have hostnames and changing addresses, but Indy's genesis requires a fixed IP "
+            "address; reserve Elastic IPs, add them to gateway_annotations, and specify one of them here",
         )
 
 

@@ -1,4 +1,4 @@
-"""The preset's settings for an Indy network and its organizations."""
+"""Preset settings for an Indy network and its organizations."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Indy(PlatformSettings):
 
 
 class IndyRoles(Model):
-    """An organization's Indy identities: at most one trustee and one endorser."""
+    """An organization's Indy identities: its stewards, and at most one trustee and one endorser."""
 
     trustee: bool = Field(
         False,
@@ -37,5 +37,5 @@ class IndyRoles(Model):
 
 
 def count_needed_stewards(total: int) -> int:
-    """The quorum of a pool. One of 3f + 1 nodes tolerates f failures."""
+    """Return the quorum of a pool with `total` nodes. A pool of 3f + 1 nodes tolerates f failures."""
     return total - (total - 1) // 3

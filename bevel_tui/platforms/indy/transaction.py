@@ -1,7 +1,7 @@
-"""Test an Indy pool with a transaction: a trustee writes an identity to the ledger, and other clusters read it.
+"""Test an Indy pool by having a trustee write an identity to the ledger, and reading it from other clusters.
 
-The trustee's key stays in its cluster, where a pod mounts its Secret. The new identity has no role, and its private
-key is not kept. The identity stays on the ledger, like every transaction.
+The trustee's key never leaves its cluster, where a pod mounts its Secret. The new identity has no role, and its private
+key is discarded. Like every transaction, it stays on the ledger permanently.
 """
 
 from __future__ import annotations
@@ -34,20 +34,22 @@ if TYPE_CHECKING:
 WRITE = "indy-write"
 READ = "indy-read"
 
-#: mount paths in the pods, which the scripts contain too
+#: mount paths in the pods, which are also hard-coded in the scripts
 ADMIN = "/data/admin"
 POOL = "/data/pool"
 
 #: indy-cli prints the commands of its script, so they must not contain the seed
 _WRITE = read_script(__file__, "write_identity.sh")
 
-#: The script repeats the request, because a single node answers, and it may not have the newest transaction yet.
+#: The script retries the request, because only one node responds, and it may not have the latest transaction yet.
 _READ = read_script(__file__, "read_identity.sh")
 
 
 async def prove(network: Network, pods: PodRunner) -> CheckResult:
-    """Write an identity in a trustee's cluster, and read it in every other cluster, or in the same one if it is the
-    only one."""
+    """Write an identity from a trustee's cluster, and read it back from every other cluster.
+
+    If there is only one cluster, read it back from that one.
+    """
     clusters = frozenset(pods.clusters)
     ours = [o for o in network.organizations if o.managed and o.cluster in clusters]
     trustee = next((o for o in ours if indy_roles(o).trustee), None)
@@ -67,7 +69,7 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
     if not any("Nym request has been sent to Ledger." in line for line in written.lines):
         return _make_result(
             trustee,
-            f"the pool did not accept an identity from the trustee of {trustee.name}: {_find_error_message(written)}",
+            f"the pool did not accept an identity from {trustee.name}'s trustee: {_find_error_message(written)}",
             "ledger-refused-transaction",
             written.lines[-5:],
             "Check whether more than two thirds of the steward nodes are running and can reach each other.",
@@ -76,21 +78,21 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
     answers = await gather_all(
         pods.run(_make_command(network, reader, READ, _READ, (did, verkey))) for reader in readers.values()
     )
-    return _judge_answers(
+    return _evaluate_pod_results(
         trustee, dict(zip(readers, answers, strict=True)), (did, verkey), time.perf_counter() - started
     )
 
 
 def _choose_readers(ours: Sequence[Organization], trustee: Organization) -> dict[str, Organization]:
-    """The first organization of each cluster except the trustee's, by cluster. Without one, the trustee reads."""
+    """Return the first organization in each cluster except the trustee's, or the trustee if there is no other cluster."""
     readers = {reader.cluster: reader for reader in reversed(ours) if reader.cluster != trustee.cluster}
     return dict(sorted(readers.items())) or {trustee.cluster: trustee}
 
 
-def _judge_answers(
+def _evaluate_pod_results(
     trustee: Organization, answers: Mapping[str, PodAnswer], identity: tuple[str, str], took: float
 ) -> CheckResult:
-    """The result from the readers' answers by cluster. A cluster that has refused the pod does not count."""
+    """Report whether every cluster could read the identity, ignoring clusters that rejected the pod."""
     did, verkey = identity
     evidence = [f"identity {did}"]
     found_in = []
@@ -118,7 +120,7 @@ def _judge_answers(
 
 
 def new_identity() -> tuple[str, str]:
-    """The DID and verification key of a new identity. Its private key is discarded."""
+    """Generate an identity and return its DID and verification key. The private key is discarded."""
     from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
     public = Ed25519PrivateKey.generate().public_key().public_bytes_raw()
@@ -148,7 +150,10 @@ def _make_command(
 
 
 def _find_error_message(answer: PodAnswer) -> str:
-    """The error message of indy-cli. The line of its script follows after it [indy-sdk: cli/src/main.rs]."""
+    """Extract indy-cli's error message, skipping the line after it that refers to the script.
+
+    [indy-sdk: cli/src/main.rs]
+    """
     message_lines = [
         line.strip() for line in answer.lines if line.strip() and not line.startswith("Batch execution failed")
     ]

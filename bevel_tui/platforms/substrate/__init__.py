@@ -1,4 +1,4 @@
-"""Substrate: the node of the Inteli project."""
+"""The platform definition for Substrate, using the Inteli project's node."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles, count_needed_validators
 
 
-def _refuse_genesis(data: Mapping[str, str]) -> str | None:
-    """The reason why no node can start with the genesis in this ConfigMap's data. None: there is none."""
+def _find_genesis_problem(data: Mapping[str, str]) -> str | None:
+    """Return why nodes cannot start with the genesis in this ConfigMap data, or None if there is no problem."""
     if "genesis" not in data:
         return None
     try:
@@ -30,7 +30,7 @@ PLATFORM = Platform(
     sentence="The Inteli project's ledger for supply chains. It stores files in IPFS.",
     needs="four validators in the first organizations, one member node per organization",
     tried_on="simulated clusters",
-    maintenance="its node is unmaintained since 2022",
+    maintenance="node unmaintained since 2022",
     settings=Substrate,
     roles=SubstrateRoles,
     roles_field="substrate",
@@ -49,7 +49,7 @@ PLATFORM = Platform(
     proposed_organizations=("oem", "tierone", "tiertwo", "tierthree", "retailer"),
     steady_blocks=True,
     shell_question=("system_health", "[]"),
-    genesis_refusal=_refuse_genesis,
+    genesis_refusal=_find_genesis_problem,
     volumes={
         "substrate-node": (VolumeSize("storage.size", "ledger"),),
     },

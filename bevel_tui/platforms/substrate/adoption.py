@@ -1,4 +1,4 @@
-"""Describe a running Substrate network from its releases. Pure."""
+"""Derive a preset from the releases of a running Substrate network (no I/O)."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ endpoints = as_planned
 
 
 def shared(place: AdoptedNamespace) -> frozenset[str]:
-    """The digest of the chain's specification, which the namespace of every organization contains."""
+    """Return the digest of the chain specification, which identifies the network because every namespace has a copy."""
     text = place.data("substrate-genesis", "genesis")
     return frozenset({hashlib.sha256(text.encode()).hexdigest()}) if text else frozenset()
 
 
 def describe(places: Sequence[AdoptedNamespace]) -> Description:
-    """See `Adoption.describe`."""
+    """Derive the preset's settings and organizations from the installed releases. See `Adoption.describe`."""
     founder = next((place for place in places if place.of("substrate-genesis")), None)
     if founder is None:
         place_names = ", ".join(map(str, places))
@@ -79,7 +79,7 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
 
 
 def _name_nodes(prefix: str, nodes: Sequence[InstalledRelease]) -> dict[str, str]:
-    """The entries of `release_names` for nodes and their keys. They go by position, because both belong together."""
+    """Return the `release_names` entries for nodes and their key releases, numbered together to keep each pair."""
     names: dict[str, str] = {}
     for number, node in enumerate(nodes, 1):
         names |= {f"{prefix}-{number}": _find_key_release(node), f"{prefix}-{number}-node": node.name}
@@ -87,5 +87,5 @@ def _name_nodes(prefix: str, nodes: Sequence[InstalledRelease]) -> dict[str, str
 
 
 def _find_key_release(node: InstalledRelease) -> str:
-    """The release that created a node's keys, from the name of their Secret."""
+    """Return the release that created a node's keys, based on the name of their Secret."""
     return node.text("node_keys_k8s", f"{node.name.removesuffix('-node')}-keys").removesuffix("-keys")

@@ -1,4 +1,4 @@
-"""Substrate in network.yaml: the image, the chain, and peers of five types."""
+"""Import and export the Substrate parts of Bevel's network.yaml: the image, the chain and the five peer types."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from bevel_tui.platforms.substrate import names
 
 #: the node that Bevel's charts support
 IMAGE = "dscp-node"
-#: Bevel's schema requires an image with its repository
+#: Bevel's schema requires the image name to include its repository
 NODE_IMAGE = "inteli-poc/dscp-node"
-#: the versions in Bevel's schema
+#: the versions that Bevel's schema allows
 VERSIONS = ("latest", "v4.2.2", "v4.3.1")
-#: Bevel's playbooks start bootnodes as validators to which other nodes connect [create/bootnode/tasks/main.yaml]
+#: Bevel's playbooks run bootnodes as validators that other nodes connect to [create/bootnode/tasks/main.yaml]
 VALIDATORS = ("validator", "bootnode")
 _APPLICATION = "belongs to the Inteli application, which is not in Bevel's charts"
 
@@ -83,7 +83,7 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
 
 
 def write_network(writing: YamlWriting) -> dict[str, object]:
-    """Write `version` and `config`."""
+    """Return the `version` and `config` fields of network.yaml."""
     platform = names.read_settings(writing.network)
     version = platform.version
     if version not in VERSIONS:
@@ -101,10 +101,10 @@ def write_network(writing: YamlWriting) -> dict[str, object]:
 
 
 def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
-    """Write an organization's peers. The founder's first validator is the bootnode."""
+    """Return an organization's peers for network.yaml. The founder's first validator is the bootnode."""
     organization = writing.network.organizations[index]
     if organization.subject and not names.roles(organization).members:
-        writing.lose(("organizations", index, "subject"), "requires a member node, but the network has none")
+        writing.lose(("organizations", index, "subject"), "requires a member node, but this organization has none")
     peers: list[dict[str, object]] = []
     for role in ("validator", "member", "ipfs"):
         for release in writing.named(organization, role):

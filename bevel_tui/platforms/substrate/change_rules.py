@@ -1,4 +1,4 @@
-"""Changes that a running Substrate network does not support, with their reasons. Pure."""
+"""Detect changes that a running Substrate network does not support, and explain why (no I/O)."""
 
 from __future__ import annotations
 
@@ -11,7 +11,10 @@ from bevel_tui.records.network import Network
 
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """The genesis lists all validators, members and admitted nodes, and no chart of Bevel adds others."""
+    """Yield an effect for each organization with new nodes.
+
+    The genesis lists all validators, members and permitted nodes, and Bevel has no chart for adding more.
+    """
     founding_keys = {key for organization in past.founding.organizations for key in key_releases(organization)}
     for index, organization in enumerate(wanted.organizations):
         new = [key for key in key_releases(organization) if key not in founding_keys]
@@ -28,5 +31,5 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
 
 
 def bound(past: PermanentFacts, organization: str) -> str | None:
-    """Always None, because only the genesis binds an organization to its place."""
+    """Return None, because only organizations in the genesis are tied to their cluster and namespace."""
     return None

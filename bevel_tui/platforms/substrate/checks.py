@@ -1,4 +1,4 @@
-"""The checks of Substrate networks."""
+"""Health checks for Substrate networks."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from bevel_tui.records.problem import Problem
 _ADMIN_PORTS = {
     9933: "a node's unsafe RPC methods",
     9944: "a node's unsafe RPC methods",
-    5001: "the API of an IPFS node",
+    5001: "an IPFS node's API",
 }
 
 
@@ -34,10 +34,10 @@ def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
 def _find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
     if SUDO_KEY in KubeObject(objects.find("ConfigMap", GENESIS)).data:
         remedy = (
-            f"The genesis Job does not run again, so move the phrase yourself: store the data key {SUDO_KEY} in a Secret named "
-            f"{SUDO_SECRET}, remove it from the ConfigMap, and take a new backup. docs/upgrade.md has the commands."
+            f"The genesis Job does not run again, so move the seed phrase manually: store the data key {SUDO_KEY} in a Secret named "
+            f"{SUDO_SECRET}, remove it from the ConfigMap, and take a new backup. See docs/upgrade.md for the commands."
         )
-        summary = "the phrase of the chain's sudo key can be read without access to Secrets"
+        summary = "the chain's sudo seed phrase can be read without access to Secrets"
         yield Problem(
             summary,
             remedy,

@@ -1,6 +1,6 @@
-"""Reduced manifests of the Substrate charts. Expected objects, placeholder charts and the sandbox use them.
+"""Simplified manifests of the Substrate charts, used for expected objects, placeholder charts and the sandbox.
 
-Names, hooks and inputs are those in substrate/charts of Bevel v1.3.0.
+The names, hooks and inputs match substrate/charts in Bevel v1.3.0.
 """
 
 from __future__ import annotations
@@ -24,18 +24,18 @@ IMAGE = "ghcr.io/inteli-poc/dscp-node"
 IPFS_IMAGE = "ghcr.io/inteli-poc/dscp-ipfs:v2.6.2"
 IPFS_INIT_IMAGE = "ghcr.io/hyperledger/alpine-utils:1.0"
 
-#: the only key in the Secret with a node's keys: JSON with private and public fields
+#: the only data key in a node's key Secret; its value is JSON with both private and public fields
 KEYS_KEY = "substrate-node-keys"
 #: the ConfigMap that the genesis Job writes and every node reads
 GENESIS = "substrate-genesis"
-#: the container that prints an IPFS node's peer id
+#: the container that prints an IPFS node's peer ID
 INIT = "ipfs-init"
 
-#: patch: a node reads its keys and the genesis from these folders, not through the API
+#: patch: a node reads its keys and the genesis from these folders instead of the Kubernetes API
 MOUNTED_KEYS = "substrate-mounted-keys"
 KEYS_FOLDER = "/node-keys"
 GENESIS_FOLDER = "/genesis"
-#: patch: the data key with the phrase of the chain's sudo key is in this Secret, not in the genesis' ConfigMap
+#: patch: the seed phrase of the chain's sudo key is stored in this Secret instead of the genesis ConfigMap
 SUDO_IN_SECRET = "substrate-sudo-in-secret"  # noqa: S105 - a patch's name
 BASE58_WITH_JQ = "substrate-base58-with-jq"
 SUDO_KEY = "sudoKeygenOutput"
@@ -43,12 +43,12 @@ SUDO_SECRET = "substrate-sudo"  # noqa: S105 - a name, not a secret
 
 
 def keys_secret(release: str) -> str:
-    """The Secret that a key release writes."""
+    """Return the name of the Secret that a key release creates."""
     return f"{release}-keys"
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The objects of a Substrate release. Raises KeyError for a chart of another platform."""
+    """Return the simplified manifests of a release. Raise KeyError if its chart is not part of Substrate."""
     chart = Chart(step)
     render = {
         "substrate-key-gen": _make_keys,
@@ -85,7 +85,7 @@ def _make_keys(chart: Chart) -> list[MutableObject]:
 
 
 def _make_cleanup_hook(chart: Chart, resource: str) -> MutableObject:
-    """The pre-delete hook of the charts for keys and genesis."""
+    """Build the pre-delete hook of the key chart or the genesis chart."""
     enabled = chart.on("removeGenesisOnDelete.enabled", True)
     script = [f"kubectl delete {resource} --namespace {chart.namespace}"] if enabled else ["true"]
     container = manifest_builders.container("generate-genesis", HOOKS_IMAGE, script=script)
@@ -100,7 +100,7 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
     container = manifest_builders.container(
         "generate-genesis",
         f"{chart.text('node.image', IMAGE)}:{chart.text('node.imageTag', 'v4.3.1')}",
-        script=_genesis_script(chart),
+        script=_make_genesis_script(chart),
         env={**(chart.vault_env if chart.hashicorp else {}), "MOUNT_PATH": "certcheck"},
         mounts={"certcheck": "certcheck", **mount_scripts(chart)},
     )
@@ -109,9 +109,11 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
     return [_make_cleanup_hook(chart, f'configmap "{GENESIS}"'), manifest_builders.hook(job, "post-install", weight=2)]
 
 
-def _genesis_script(chart: Chart) -> list[str]:
-    """The genesis Job's inputs in the chart's order: authorities, then members with the nodes that the genesis admits
-    for them."""
+def _make_genesis_script(chart: Chart) -> list[str]:
+    """Return the lines of the genesis Job's script that read its inputs, in the same order as the chart.
+
+    The authorities come first, followed by each member and the nodes that the genesis permits for it.
+    """
     entries = [
         (namespace, JsonView(roles))
         for entry in chart.value("org_namespaces", ())
@@ -121,7 +123,7 @@ def _genesis_script(chart: Chart) -> list[str]:
     def read(variable: str, key: str, namespace: str) -> str:
         return f'{variable}=$(kubectl get secret "{key}-keys" --namespace {namespace} -o json)'
 
-    # the chart's default number, which is a text in the private copy (helm.default_values)
+    # the chart's default is a number, which becomes a string in our copy of the chart (helm.default_values)
     balance = chart.text("node.member.balance", "1152921504606846976")
     lines = [f"jq '.name |= \"{chart.text('chain', 'inteli')}\"'"]
     for namespace, roles in entries:
@@ -166,12 +168,12 @@ def _make_node(chart: Chart) -> list[MutableObject]:
         manifest_builders.service(name, namespace, selector=selector, ports=rpc, headless=True),
         api,
         p2p,
-        _node_set(chart, name, selector),
+        _make_node_stateful_set(chart, name, selector),
     ]
     return objects + _make_routes(chart, name, "p2p", f"{name}-0-rc-p2p.{namespace}:30333")
 
 
-def _node_set(chart: Chart, name: str, selector: dict[str, str]) -> MutableObject:
+def _make_node_stateful_set(chart: Chart, name: str, selector: dict[str, str]) -> MutableObject:
     release = chart.release
     namespace = chart.namespace
     labels = {**selector, "chain": chart.text("node.chain", "inteli"), "release": release}
@@ -186,7 +188,7 @@ def _node_set(chart: Chart, name: str, selector: dict[str, str]) -> MutableObjec
     container = manifest_builders.container(
         chart.text("node.chain", "inteli"),
         f"{chart.text('image.repository', IMAGE)}:{chart.text('image.tag', 'v4.3.1')}",
-        script=_node_script(chart, name),
+        script=_make_node_script(chart, name),
         mounts=mounts,
         ports={"http-rpc": 9933, "websocket-rpc": 9944, "prometheus": 9615, "p2p": 30333},
     )
@@ -209,7 +211,7 @@ def _node_set(chart: Chart, name: str, selector: dict[str, str]) -> MutableObjec
     return stateful_set
 
 
-def _node_script(chart: Chart, name: str) -> list[str]:
+def _make_node_script(chart: Chart, name: str) -> list[str]:
     namespace = chart.namespace
     boot = chart.on("node.isBootnode.enabled")
     read_genesis = f'kubectl get configmap "{GENESIS}" --namespace {namespace} -o json'
@@ -239,7 +241,7 @@ def _node_script(chart: Chart, name: str) -> list[str]:
 
 
 def _make_routes(chart: Chart, name: str, port: str, service: str) -> list[MutableObject]:
-    """A route for raw TCP through Ambassador, with its own port."""
+    """Build a raw TCP route through Ambassador on a dedicated port."""
     if chart.text("proxy.provider", "none") != "ambassador":
         return []
     number = chart.value(f"proxy.{port}", 15010)
@@ -278,20 +280,20 @@ def _make_ipfs_node(chart: Chart) -> list[MutableObject]:
         shared_charts.storage_class(chart, STORAGE_ALIAS),
         manifest_builders.config_map(f"{release}-config", namespace, config),
         secret,
-        _ipfs_service(f"{release}-swarm", chart, SWARM_PORT),
-        _ipfs_service(f"{release}-api", chart, 5001),
-        _ipfs_set(chart),
+        _make_ipfs_service(f"{release}-swarm", chart, SWARM_PORT),
+        _make_ipfs_service(f"{release}-api", chart, 5001),
+        _make_ipfs_stateful_set(chart),
     ]
     return objects + _make_routes(chart, release, "port", f"{release}-swarm.{namespace}:{SWARM_PORT}")
 
 
-def _ipfs_service(name: str, chart: Chart, port: int) -> MutableObject:
+def _make_ipfs_service(name: str, chart: Chart, port: int) -> MutableObject:
     service = manifest_builders.service(name, chart.namespace, selector={"name": chart.release}, ports=[("", port)])
     del service["spec"]["ports"][0]["name"]
     return service
 
 
-def _ipfs_set(chart: Chart) -> MutableObject:
+def _make_ipfs_stateful_set(chart: Chart) -> MutableObject:
     release = chart.release
     namespace = chart.namespace
     data = {"ipfs-data": "/ipfs"}

@@ -1,6 +1,6 @@
-"""The behaviour of the pods in Bevel's Substrate charts (v1.3.0, chart versions 1.1.0).
+"""How the pods of Bevel's Substrate charts (v1.3.0, chart version 1.1.0) are expected to behave.
 
-`seconds` are nominal: long enough to show the order of events, short enough for a rehearsal.
+The durations are nominal: long enough to show the order of events, but short enough for a sandbox run.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from bevel_tui.records.pod_behaviour import (
 VERSION = "1.1.0"
 
 
-#: the clean-up hook of the charts for keys and genesis, which have equal names for the container and Job
+#: the cleanup hook of the key and genesis charts, which use the same container and Job names
 CLEANUP = job_container(r"{release}-cleanup", r"generate-genesis", 0.3, "substrate-cleanup")
 
 BEHAVIOURS: dict[str, ChartBehaviour] = {
@@ -28,7 +28,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         VERSION,
         *VAULT_MGMT,
         init_container(r"{release}-generate-keys", COPY_CONTAINER, 0.05, kind="Job"),
-        # it takes so long that the access to Vault is ready when the Job needs it
+        # long enough for Vault access to be set up by the time the Job needs it
         job_container(r"{release}-generate-keys", r"generate-keys", 1.5, "substrate-keys"),
         CLEANUP,
     ),
@@ -41,7 +41,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
     "substrate-node": describe_pods(
         VERSION,
         init_container(r"{release}-substrate-node", COPY_CONTAINER, 0.05),
-        # The container is named after the chain. Its log: substrate, client/informant/src/lib.rs
+        # The container is named after the chain. The log line is from substrate, client/informant/src/lib.rs
         server_container(
             r"{release}-substrate-node",
             r"[a-z][-a-z0-9]*",

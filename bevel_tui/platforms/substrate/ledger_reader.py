@@ -1,6 +1,7 @@
-"""Read the ledger of Substrate networks, by a pod in each cluster (`ledger_script`).
+"""Read the ledger of a Substrate network by running a pod in each cluster (see `ledger_script`).
 
-What a transaction calls depends on the chain's runtime, so only its frame is read: signed by whom, or set by the proposer.
+Decoding a call requires the chain's runtime, so only a transaction's envelope is parsed. It shows who signed the
+transaction, or that the block's proposer inserted it.
 """
 
 from __future__ import annotations
@@ -25,16 +26,16 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 
-#: the transaction with which a proposer sets the block's time in milliseconds (Timestamp.set, a compact integer)
+#: the transaction in which a proposer sets the block's timestamp in milliseconds (Timestamp.set, a compact integer)
 _TIME = re.compile(r"0x2804[0-9a-f]{2}000b([0-9a-f]{12})")
-#: characters of a transaction that are shown
+#: how many characters of a transaction to show
 _SHOWN = 1000
 
 
 async def read(
     network: Network, access: LedgerAccess, name: str, channel: str
 ) -> LedgerBlock | LedgerTransaction | None:
-    """The block with this number or hash. Nodes do not find transactions by their hash."""
+    """Return the block with this number or hash, or None. Substrate nodes cannot look up transactions by hash."""
     if not re.fullmatch(r"\d+|0x[0-9a-fA-F]{64}", name):
         return None
     async with aclosing(follow(network, access, LedgerQuery(follow=False), name)) as entries:
@@ -47,7 +48,10 @@ async def read(
 async def follow(
     network: Network, access: LedgerAccess, query: LedgerQuery, entry: str = ""
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """Yield the height of every node of the readable clusters, and each block once: with `entry`, only that block."""
+    """Yield the height of every node in the accessible clusters, and each block once.
+
+    If `entry` is given, only yield the block with that number or hash.
+    """
     nodes = [
         node
         for node in await access.nodes("tcp")
@@ -80,11 +84,14 @@ async def _follow_cluster(
                     yield block
         if not query.follow:
             return
-        # the pod has reached its time limit: another one goes on
+        # the pod has reached its time limit, so continue with a new one
 
 
 def parse_block(name: str, answer: JsonView) -> LedgerBlock:
-    """The block with the hash `name` from the result of `chain_getBlock`. Raises ValueError, KeyError or TypeError."""
+    """Parse the result of `chain_getBlock` for the block whose hash is `name`.
+
+    Raise ValueError, KeyError or TypeError if the result is malformed.
+    """
     block = answer["block"]
     header = block["header"]
     extrinsics = [str(extrinsic) for extrinsic in block["extrinsics"]]
@@ -101,7 +108,10 @@ def parse_block(name: str, answer: JsonView) -> LedgerBlock:
 
 
 def parse_extrinsic(text: str) -> LedgerTransaction:
-    """A transaction from its encoding: length, version with the bit for a signature, then the sender. Raises ValueError."""
+    """Parse an encoded transaction. Raise ValueError if it is not valid hex.
+
+    The encoding starts with the length, then a version byte whose top bit marks a signature, and then the sender.
+    """
     data = bytes.fromhex(text.removeprefix("0x"))
     body = data[{0: 1, 1: 2, 2: 4}.get(data[0] & 3, 1 + (data[0] >> 2) + 4) if data else 0 :]
     is_signed = bool(body and body[0] & 0x80)

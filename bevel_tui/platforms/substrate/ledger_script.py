@@ -1,5 +1,7 @@
-"""The script of the pod that reads Substrate nodes, because Bevel's gateway exposes only their p2p port
-(`ledger_pods.FUNCTIONS`). It also says ``block HASH``: the answer to `chain_getBlock`."""
+"""The script that reads Substrate nodes from inside a pod, because Bevel's gateway only exposes their p2p port.
+
+In addition to the messages of `ledger_pods.FUNCTIONS`, it prints ``block HASH`` with the response to `chain_getBlock`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Read the authorities of a Substrate chain from its storage. No gateway exposes a node's RPC, so the API server forwards it."""
+"""Read a Substrate chain's authorities from its storage, using port forwarding because gateways do not expose RPC."""
 
 from __future__ import annotations
 
@@ -21,18 +21,21 @@ _KEY_BYTES = 32
 
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
-    """See `MemberReader.read_members`. The node with the newest block counts."""
+    """Return the authorities according to the node with the most recent block. See `MemberReader.read_members`."""
     endpoints = [node.endpoint for node in await access.nodes("tcp")]
     own = [endpoint for endpoint in endpoints if endpoint.health is not None and endpoint.cluster in access.clusters]
-    answers = await gather_or_stop(*(_ask_node(network, access, endpoint) for endpoint in own))
+    answers = await gather_or_stop(*(_query_node(network, access, endpoint) for endpoint in own))
     _, keys = max((answer for answer in answers if answer is not None), default=(0, []))
     if not keys:
-        raise LedgerUnreadable("no node has reported the authorities through a forwarded port (pods/portforward)")
+        raise LedgerUnreadable("no node returned the list of authorities over a forwarded port (pods/portforward)")
     return {AUTHORITIES: dict.fromkeys(keys, "")}
 
 
-async def _ask_node(network: Network, access: ContractAccess, endpoint: Endpoint) -> tuple[int, list[str]] | None:
-    """The number of the node's newest block, and its authorities. A node's Service has the name of its pod."""
+async def _query_node(network: Network, access: ContractAccess, endpoint: Endpoint) -> tuple[int, list[str]] | None:
+    """Return a node's latest block number and its authorities, or None if it cannot be queried.
+
+    This relies on the node's Service having the same name as its pod.
+    """
     pod, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
     calls = [
         {"jsonrpc": "2.0", "id": 0, "method": "chain_getHeader", "params": []},
@@ -51,7 +54,10 @@ async def _ask_node(network: Network, access: ContractAccess, endpoint: Endpoint
 
 
 def decode_keys(text: str) -> list[str]:
-    """The keys in a list in SCALE encoding. Its length comes first, in fewer bytes than a key has. Raises ValueError."""
+    """Decode a SCALE-encoded list of keys. Raise ValueError if it is not valid hex.
+
+    The list starts with a length prefix, which is shorter than a key.
+    """
     data = bytes.fromhex(text.removeprefix("0x"))
     starts = range(len(data) % _KEY_BYTES, len(data), _KEY_BYTES)
     return [f"0x{data[start : start + _KEY_BYTES].hex()}" for start in starts]

@@ -1,4 +1,7 @@
-"""The nodes that a Substrate chain lists. The records have those of its genesis, because no chart changes them. Pure."""
+"""Determine which nodes a Substrate chain lists (no I/O).
+
+The recorded members are always those in the genesis, because no chart changes them.
+"""
 
 from __future__ import annotations
 
@@ -20,12 +23,12 @@ _ADVICE = "the genesis lists the validators, so keep enough of them in the prese
 
 
 def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """The validators, and the admitted member nodes. The chain needs none of the latter."""
+    """Yield one membership for the validators and one for the permitted member nodes, which need no quorum."""
     for role in ("validator", "member"):
         members = list_permanent_members(past, list_nodes(past.founding, role))
         is_voting = role == "validator"
         yield Membership(
-            service="the finalization of blocks",
+            service="block finalization",
             role=role,
             members=members,
             needed=count_needed_validators(len(members)) if is_voting else 0,
@@ -38,6 +41,6 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
 def find_key(
     organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
 ) -> str:
-    """The public Aura key of a node. Its address (SS58) has a prefix, the key, and a checksum of two bytes."""
+    """Return a node's public Aura key, taken from between the prefix and the 2-byte checksum of its SS58 address."""
     address = json.loads(secrets[keys_secret(keys_of(organization, release))][KEYS_KEY])["data"]["aura_addr"]
     return f"0x{base58.decode(address)[-34:-2].hex()}"

@@ -1,6 +1,6 @@
-"""Metrics, alert rules and the dashboard for Substrate.
+"""Metrics, alert rules and the Grafana dashboard for Substrate.
 
-The names of metrics are from polkadot-sdk: client/service/src/metrics.rs and client/network/src/service/metrics.rs.
+The metric names come from polkadot-sdk: client/service/src/metrics.rs and client/network/src/service/metrics.rs.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import ReleaseStep
 
 CHART = "substrate-monitoring"
 PORTS = (MetricsPort(NODE_CHART, 9615),)
-#: the flags in the chart's default values, and the one that opens the port for metrics [substrate-node/values.yaml]
+#: the chart's default flags, plus the one that opens the metrics port [substrate-node/values.yaml]
 NODE_FLAGS = (
     "--rpc-external",
     "--ws-external",
@@ -33,7 +33,7 @@ NODE_FLAGS = (
 
 
 def build_step(network: Network, organization: Organization, nodes: Sequence[ReleaseStep]) -> ReleaseStep | None:
-    """The release with an organization's monitoring. None if the preset has none."""
+    """Return the release that installs an organization's monitoring, or None if monitoring is disabled."""
     if network.monitoring is None:
         return None
     rendered = {step.id: expected_objects.manifests(step) for step in nodes}
@@ -44,7 +44,10 @@ def build_step(network: Network, organization: Organization, nodes: Sequence[Rel
 
 
 def _count_nodes(network: Network, cluster: str) -> dict[str, int]:
-    """A Prometheus can only count the validators if all of them run in its own cluster."""
+    """Return the node and validator counts for the alert rules.
+
+    The validator count is 0 unless all validators run in `cluster`, because its Prometheus cannot see the others.
+    """
     validators = sum(roles(owner).validators for owner in network.organizations)
     members = sum(roles(owner).members for owner in network.organizations)
     is_local = {owner.cluster for owner in network.organizations if roles(owner).validators} == {cluster}
@@ -52,14 +55,14 @@ def _count_nodes(network: Network, cluster: str) -> dict[str, int]:
 
 
 def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """All objects of the chart."""
+    """Build all objects of the monitoring chart."""
     values = JsonView(step.values)
     rules = alert_rules.build_groups(str(step.namespace), step.values, build_rules(values))
     return monitoring_chart.build_manifests(step, rules, build_dashboard(values))
 
 
 def build_rules(values: JsonView) -> list[MutableObject]:
-    """The rules about the whole ledger. They are equal for all organizations of a cluster."""
+    """Build the alert rules for the ledger as a whole, which are identical for all organizations in a cluster."""
     ledger = values["ledger"]
     best, final = (
         f"substrate_block_height{select(bevel_network=values['network'], status=status)}"
@@ -68,7 +71,7 @@ def build_rules(values: JsonView) -> list[MutableObject]:
     rules = [
         build_alert(
             "LedgerNoNewBlock",
-            # validators continue to create blocks without a quorum, but finalize none
+            # without a quorum, validators still create blocks but do not finalize them
             f"max by (bevel_network) ({final}) <= max by (bevel_network) ({final} offset 5m)",
             minutes=1,
             severity="critical",
@@ -88,7 +91,7 @@ def build_rules(values: JsonView) -> list[MutableObject]:
 
 
 def build_dashboard(values: JsonView) -> MutableObject:
-    """The dashboard of the network."""
+    """Build the network's Grafana dashboard."""
     network = values["network"]
     nodes = f'bevel_network="{network}",{CLUSTERS}'
     best = f'substrate_block_height{{status="best",{nodes}}}'

@@ -1,6 +1,6 @@
-"""The names in a Substrate network: releases, hosts, and the two nodes to which all others connect first.
+"""Release names, hostnames and boot nodes for a Substrate network.
 
-Every node has two releases: its keys, which are created before the genesis, and the node itself.
+Every node has two releases: one for its keys, which are created before the genesis, and one for the node itself.
 """
 
 from __future__ import annotations
@@ -25,14 +25,14 @@ RPC_PORT = 9933
 
 
 def read_settings(network: Network) -> Substrate:
-    """The platform's settings. Raises TypeError for a network of another platform."""
+    """Return the network's Substrate settings. Raise TypeError if it is not a Substrate network."""
     if not isinstance(network.platform, Substrate):
         raise TypeError(network.platform.type)
     return network.platform
 
 
 def roles(organization: Organization) -> SubstrateRoles:
-    """The organization's nodes, with the model's defaults for missing values."""
+    """Return the organization's node counts, using the model's defaults for missing values."""
     return organization.nodes("substrate", SubstrateRoles)
 
 
@@ -40,11 +40,12 @@ def roles(organization: Organization) -> SubstrateRoles:
 
 
 def releases(network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
-    """The releases of an organization, in the order of their installation.
+    """Return an organization's releases in installation order.
 
-    Keys of validators and members, called ``<org>-validator-<i>`` and ``<org>-member-<i>`` from 1; in the founding
-    organization the genesis; a node for each of the keys, ``<keys>-node``; IPFS nodes. All names are unique over the
-    network, because hosts do not contain the namespace and StorageClasses are named after releases.
+    The key releases come first, named ``<org>-validator-<i>`` and ``<org>-member-<i>`` and numbered from 1. They are
+    followed by the genesis (founder only), one ``<keys>-node`` per key release, and the IPFS nodes. All names must be
+    unique across the network, because hostnames do not include the namespace and StorageClasses are named after
+    releases.
     """
     keys = [NamedRelease(name, "keys", KEYS_CHART, i) for i, name in enumerate(_planned_keys(organization))]
     genesis = [NamedRelease(f"{organization.name}-genesis", "genesis", GENESIS_CHART)]
@@ -72,7 +73,7 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
 
 
 def _planned_keys(organization: Organization) -> tuple[str, ...]:
-    """The planned names of the key releases, validators first. The preset can replace them."""
+    """Return the default names of the key releases, validators first. The preset can override them."""
     node_counts = roles(organization)
     return (
         *(f"{organization.name}-validator-{i + 1}" for i in range(node_counts.validators)),
@@ -81,32 +82,32 @@ def _planned_keys(organization: Organization) -> tuple[str, ...]:
 
 
 def key_releases(organization: Organization) -> tuple[str, ...]:
-    """The key releases of an organization. The first one prepares the namespace for all others."""
+    """Return the names of an organization's key releases. The first one also sets up the namespace."""
     return tuple(organization.release_names.get(name, name) for name in _planned_keys(organization))
 
 
 def validator_keys(organization: Organization) -> tuple[str, ...]:
-    """The key releases of an organization's validators."""
+    """Return the names of the key releases for an organization's validators."""
     return key_releases(organization)[: roles(organization).validators]
 
 
 def member_keys(organization: Organization) -> tuple[str, ...]:
-    """The key releases of an organization's members."""
+    """Return the names of the key releases for an organization's members."""
     return key_releases(organization)[roles(organization).validators :]
 
 
 def keys_of(organization: Organization, node: NamedRelease) -> str:
-    """The key release for a node's release."""
+    """Return the name of the release that creates a node's keys."""
     return (validator_keys if node.role == "validator" else member_keys)(organization)[node.index]
 
 
 def boot_node(network: Network) -> NamedRelease:
-    """The node to which all others connect first: the founder's first validator."""
+    """Return the boot node that all other nodes connect to first, which is the founder's first validator."""
     return next(release for release in releases(network, founder(network)) if release.role == "validator")
 
 
 def boot_ipfs(network: Network) -> tuple[Organization, NamedRelease] | None:
-    """The network's first IPFS node, to which all others connect first. None if there are no IPFS nodes."""
+    """Return the network's first IPFS node, which all others bootstrap from, or None if there are no IPFS nodes."""
     for organization in network.organizations:
         for release in releases(network, organization):
             if release.role == "ipfs":
@@ -118,13 +119,15 @@ def boot_ipfs(network: Network) -> tuple[Organization, NamedRelease] | None:
 
 
 def node_name(release: str) -> str:
-    """``node.fullname``: the release's name, followed by the chart's name unless it already contains that.
-    [substrate-node/_helpers.tpl]"""
+    """Return the release name, followed by the chart name unless it already contains it.
+
+    This mirrors ``node.fullname``. [substrate-node/_helpers.tpl]
+    """
     return (release if NODE_CHART in release else f"{release}-{NODE_CHART}")[:63].removesuffix("-")
 
 
 def storage_class(release: str) -> str:
-    """The StorageClass that a release creates for its volumes."""
+    """Return the name of the StorageClass that a release creates for its volumes."""
     return f"{STORAGE_ALIAS}-{release}"
 
 
@@ -132,9 +135,9 @@ def storage_class(release: str) -> str:
 
 
 def hosts(network: Network, organization: Organization, release: NamedRelease, ports: PortMap) -> tuple[NamedHost, ...]:
-    """The host that a node behind Ambassador advertises. For an IPFS node, it contains the name of its Service.
+    """Return the host that a node advertises behind Ambassador. For an IPFS node, it is named after the Service.
 
-    The gateway distinguishes raw TCP connections by port and not by host.
+    The gateway routes raw TCP connections by port, not by hostname.
     """
     domain = domain_of(network, organization)
     if release.chart not in (NODE_CHART, IPFS_CHART) or domain is None:
@@ -144,19 +147,24 @@ def hosts(network: Network, organization: Organization, release: NamedRelease, p
 
 
 def host_label(release: NamedRelease) -> str:
-    """The first label of a release's host. [substrate-node/templates/statefulset.yaml, EXTERNAL_ADDRESS]"""
+    """Return the first DNS label of a release's hostname.
+
+    [substrate-node/templates/statefulset.yaml, EXTERNAL_ADDRESS]
+    """
     return f"{node_name(release.name)}-0" if release.chart == NODE_CHART else f"{release.name}-swarm"
 
 
 def p2p_service(release: NamedRelease) -> tuple[str, int]:
-    """The Service and the port at which a node or an IPFS node takes its peers."""
+    """Return the Service and port on which a Substrate or IPFS node accepts peer connections."""
     label = host_label(release)
     return (f"{label}-rc-p2p", P2P_PORT) if release.chart == NODE_CHART else (label, SWARM_PORT)
 
 
 def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str, str, int]]:
-    """Triples (kind, name, limit) for the objects that the charts name after a release. A Job's name becomes a label
-    of its pods."""
+    """Yield (kind, name, length limit) for the objects that the charts name after a release.
+
+    Job names have the limit of a label value, because they are used as labels on the Job's pods.
+    """
     name = release.name
     match release.chart:
         case "substrate-node":

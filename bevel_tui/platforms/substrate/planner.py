@@ -1,16 +1,16 @@
-"""The steps of a Substrate network.
+"""Plan the deployment steps of a Substrate network.
 
-Every organization creates its nodes' keys. Handoffs copy the public keys to the founder, whose genesis Job writes
-them into the chain's specification, and copy the specification to all organizations. Then the nodes start, first the
-founder's first validator, and the IPFS nodes with them.
+Every organization creates its nodes' keys. Handoffs copy the public keys to the founder, whose genesis Job writes them
+into the chain specification, and then copy that specification to all organizations. The nodes start next, led by the
+founder's first validator, along with the IPFS nodes.
 
-Bevel lets the genesis Job read all organizations' Secrets with a cluster-wide ServiceAccount, and copies the chain's
-sudo phrase into every namespace. This planner avoids both. The public fields of other organizations' keys are copied
-into Secrets with the same names in the founder's namespace, where the namespace's own ServiceAccount can read them.
-Only the key `genesis` of the result is copied to other namespaces.
+Bevel gives the genesis Job a cluster-wide ServiceAccount to read all organizations' Secrets, and copies the chain's
+sudo seed phrase into every namespace. This planner avoids both. The public fields of other organizations' keys are
+copied into Secrets of the same name in the founder's namespace, where that namespace's own ServiceAccount can read
+them. Only the `genesis` data key of the result is copied to other namespaces.
 
-All IPFS nodes connect to the network's first one. Its peer id is created when it starts and is only in its log, so
-a handoff writes it into a ConfigMap, from which it is copied to other organizations.
+All IPFS nodes bootstrap from the network's first one. Its peer ID is generated at startup and only appears in its log,
+so a handoff writes it to a ConfigMap, which is then copied to the other organizations.
 """
 
 from __future__ import annotations
@@ -68,15 +68,15 @@ behaviours = {**BEHAVIOURS, monitoring.CHART: monitoring_chart.BEHAVIOUR}
 #: the fields of a node's keys that the genesis Job reads; all other fields in the Secret are private
 PUBLIC = ("data.node_id", "data.aura_addr", "data.grandpa_addr")
 PUBLIC_MEMBER = (*PUBLIC, "data.account_addr")
-#: the ConfigMaps with the peer id of the first node, and of the first IPFS node
+#: the ConfigMaps that hold the peer IDs of the boot node and of the first IPFS node
 BOOT_NODE = "substrate-boot-node"
 BOOT_IPFS = "ipfs-boot-node"
-#: a libp2p peer id (base58 of a multihash) for an Ed25519 key, or for an RSA key of an older IPFS
+#: a libp2p peer ID (a base58 multihash) for an Ed25519 key, or for an RSA key in older versions of IPFS
 PEER_ID = r"(?:12D3KooW[1-9A-HJ-NP-Za-km-z]{44}|Qm[1-9A-HJ-NP-Za-km-z]{44})"
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
+    """Return the simplified manifests of a release. Raise KeyError if its chart is not part of Substrate."""
     return monitoring.build_manifests(step) if step.chart == monitoring.CHART else expected_objects.manifests(step)
 
 
@@ -98,11 +98,11 @@ class _SubstratePlanner(NetworkPlanner):
             ready = (planned[-1].id,)
         nodes = [self.node(organization, node, ready) for node in self.named(organization, "validator", "member")]
         planned += [*nodes, *self.ipfs_steps(organization)]
-        watching = monitoring.build_step(self.network, organization, nodes)
-        return planned if watching is None else [*planned, watching]
+        monitoring_step = monitoring.build_step(self.network, organization, nodes)
+        return planned if monitoring_step is None else [*planned, monitoring_step]
 
     def named(self, organization: Organization, *roles: str) -> list[NamedRelease]:
-        """The organization's releases with these roles."""
+        """Return the organization's releases that have one of the given roles."""
         return [release for release in names.releases(self.network, organization) if release.role in roles]
 
     def release(
@@ -116,17 +116,21 @@ class _SubstratePlanner(NetworkPlanner):
             logs_in_to_vault = release.role == "ipfs" and network.vault is not None
             step = apply_pod_policy(step, token_for=(INIT,) if logs_in_to_vault else ())
         step = self.finish_step(step)
-        return _supply_programs(network, step) if network.has_current_defaults else step
+        return _supply_tools(network, step) if network.has_current_defaults else step
 
-    def handoff(self, step_id: str, giver: Organization, taker: Organization, need: str, **fields: Any) -> HandoffStep:
-        """A handoff into an object of the taker's namespace, after the step `need`."""
-        needs = (need, namespace_id(taker.cluster, namespace_of(self.network, taker)))
-        return HandoffStep(id=step_id, **place_handoff(self.network, giver, taker), needs=needs, estimate=0.2, **fields)
+    def handoff(
+        self, step_id: str, sender: Organization, receiver: Organization, need: str, **fields: Any
+    ) -> HandoffStep:
+        """Return a handoff from `sender` to an object in the namespace of `receiver`, which runs after the step `need`."""
+        needs = (need, namespace_id(receiver.cluster, namespace_of(self.network, receiver)))
+        return HandoffStep(
+            id=step_id, **place_handoff(self.network, sender, receiver), needs=needs, estimate=0.2, **fields
+        )
 
     # ------------------------------------------------------------ keys and genesis
 
     def keys(self, organization: Organization) -> list[ReleaseStep]:
-        """The key releases. With its `tags`, the first one prepares the namespace for all others."""
+        """Return an organization's key releases. The first one also sets up the namespace, as enabled by its `tags`."""
         network = self.network
         validators = names.validator_keys(organization)
         planned: list[ReleaseStep] = []
@@ -153,7 +157,7 @@ class _SubstratePlanner(NetworkPlanner):
         return planned
 
     def public_keys(self, organization: Organization, keys: list[ReleaseStep]) -> Iterator[HandoffStep]:
-        """Copy the public fields of an organization's keys to the founder's namespace, for the genesis Job."""
+        """Yield the handoffs that copy an organization's public keys to the founder's namespace for the genesis Job."""
         first = founder(self.network)
         validators = names.validator_keys(organization)
         for step in keys:
@@ -178,20 +182,20 @@ class _SubstratePlanner(NetworkPlanner):
             for key in names.key_releases(other_organization)
         ]
         values: dict[str, object] = {
-            # not in Vault, because the chart builds the path from a value that does not exist, also for the sudo
-            # phrase
+            # Vault is not used, because the chart builds its paths (including the sudo phrase's) from a nonexistent
+            # value
             "global": {**self.global_values(organization), "vault": {"type": "kubernetes"}},
             "chain": settings.chain,
             "node": {"imageTag": settings.version},
-            # one entry for each organization, because members admit only the nodes in their own entry; all have the
-            # same namespace
+            # one entry per organization, all with the same namespace, because members only admit the nodes in their own
+            # entry
             "org_namespaces": [
                 {namespace: {"validator": list(names.validator_keys(o)), "member": list(names.member_keys(o))}}
                 for o in network.organizations
             ],
             "removeGenesisOnDelete": {"enabled": False},
         }
-        # A genesis from before the closing still has the sudo phrase, so that key stays private.
+        # A genesis from before the network was closed still contains the sudo phrase, so that key stays private.
         data_keys = ("genesis",) if organization.is_closed else ("genesis", SUDO_KEY)
         product = Produced(self.locate(organization, "ConfigMap", GENESIS), data_keys, (SUDO_KEY,), keep=True)
         release = self.named(organization, "genesis")[0]
@@ -199,8 +203,10 @@ class _SubstratePlanner(NetworkPlanner):
         return self.release(organization, release, values, needs=needs, produces=(product,))
 
     def genesis_handoff(self, organization: Organization) -> HandoffStep:
-        """Copy the chain's specification without the sudo phrase. The copy is frozen, because the chain's data
-        depends on it."""
+        """Return the handoff that copies the chain specification without the sudo seed phrase.
+
+        The copy is frozen, because the chain's data depends on it.
+        """
         first = founder(self.network)
         return self.handoff(
             handoff_id("genesis", first.name, organization.name),
@@ -216,7 +222,7 @@ class _SubstratePlanner(NetworkPlanner):
     # ------------------------------------------------------------ nodes
 
     def boot_node_handoff(self, organization: Organization) -> HandoffStep:
-        """Copy the first node's peer id from a Secret whose other fields are private."""
+        """Return the handoff that copies only the boot node's peer ID out of its otherwise private Secret."""
         first = founder(self.network)
         keys = names.validator_keys(first)[0]
         return self.handoff(
@@ -230,8 +236,8 @@ class _SubstratePlanner(NetworkPlanner):
             target_object=self.locate(organization, "ConfigMap", BOOT_NODE),
         )
 
-    def dial(self, organization: Organization, boot: NamedRelease) -> dict[str, object]:
-        """The values with which an organization's nodes find the first node."""
+    def boot_node_values(self, organization: Organization, boot: NamedRelease) -> dict[str, object]:
+        """Return the values that tell an organization's nodes how to reach the boot node."""
         first = founder(self.network)
         address, port = self.find_address(first, boot, organization)
         if is_joining(self.network, organization):
@@ -259,12 +265,12 @@ class _SubstratePlanner(NetworkPlanner):
             "node": {
                 "chain": settings.chain,
                 "role": "validator" if release.role == "validator" else "full",
-                "isBootnode": {"enabled": False} if is_boot else self.dial(organization, boot),
+                "isBootnode": {"enabled": False} if is_boot else self.boot_node_values(organization, boot),
                 **({} if network.monitoring is None else {"flags": list(monitoring.NODE_FLAGS)}),
             },
             "node_keys_k8s": keys_secret(keys),
             "storage": {"size": "10Gi"},
-            # values of the subchart, whose default is a zone of one provider
+            # override the subchart's values, which default to a provider-specific zone
             names.STORAGE_ALIAS: self.storage_values(organization),
         }
         needs = (self.id(organization, keys), *ready, *(() if is_boot else (self.id(founder(network), boot.name),)))
@@ -276,7 +282,7 @@ class _SubstratePlanner(NetworkPlanner):
     # ------------------------------------------------------------ IPFS nodes, which store files outside the chain
 
     def ipfs_steps(self, organization: Organization) -> Iterator[Step]:
-        """The peer id of the network's first IPFS node is copied before the first node that needs it."""
+        """Yield an organization's IPFS steps, with the bootstrap node's peer ID copied before any node that needs it."""
         releases = self.named(organization, "ipfs")
         boot_node = names.boot_ipfs(self.network)
         if not releases or boot_node is None:
@@ -291,7 +297,7 @@ class _SubstratePlanner(NetworkPlanner):
         yield from (self.ipfs_node(organization, release, boot_node) for release in releases)
 
     def peer_id(self, owner: Organization, boot: NamedRelease) -> HandoffStep:
-        """Write the first node's peer id from its log into a ConfigMap in its own namespace."""
+        """Return the handoff that copies the first IPFS node's peer ID from its log to a ConfigMap in its namespace."""
         return self.handoff(
             handoff_id("ipfs-peer-id", boot.name, owner.name),
             owner,
@@ -316,13 +322,13 @@ class _SubstratePlanner(NetworkPlanner):
         )
 
     def ipfs_node(
-        self, organization: Organization, release: NamedRelease, dialled: tuple[Organization, NamedRelease] | None
+        self, organization: Organization, release: NamedRelease, bootstrap: tuple[Organization, NamedRelease] | None
     ) -> ReleaseStep:
         member = self.named(organization, "member")[0].name
         config: dict[str, object] = {"nodeHost": f"{names.node_name(member)}-0"}
         needs = [self.id(organization, member)]
-        if dialled is not None:
-            owner, boot = dialled
+        if bootstrap is not None:
+            owner, boot = bootstrap
             address, port = self.find_address(owner, boot, organization)
             ref = self.locate(organization, "ConfigMap", BOOT_IPFS)
             form = f"/dns4/{address}/tcp/{port}/p2p/{{}}"
@@ -336,8 +342,8 @@ class _SubstratePlanner(NetworkPlanner):
             **({"image": {"pullSecrets": [images["pullSecret"]]}} if images else {}),
             "proxy": self.proxy(organization, release),
             "config": config,
-            # with any text here, the volume uses the release's own StorageClass, and otherwise the cluster's default,
-            # if there is one
+            # any non-empty value selects the release's own StorageClass; otherwise the cluster's default is used, if
+            # any
             "storage": {"storageClass": names.storage_class(release.name), "dataVolumeSize": 1},
             names.STORAGE_ALIAS: self.storage_values(organization),
         }
@@ -348,7 +354,7 @@ class _SubstratePlanner(NetworkPlanner):
     # ------------------------------------------------------------ addresses
 
     def proxy(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
-        """The `proxy` tree, which is outside `global` in these charts."""
+        """Return the `proxy` values, which these charts keep outside `global`."""
         if not self.exposed:
             return {"provider": "none"}
         port = self.find_port(organization, release.name)
@@ -357,7 +363,10 @@ class _SubstratePlanner(NetworkPlanner):
         return {"provider": "ambassador", "p2p": port, "external_url": domain_of(self.network, organization) or ""}
 
     def find_address(self, owner: Organization, release: NamedRelease, caller: Organization) -> tuple[str, int]:
-        """Where the nodes of `caller` reach a node: at its Service in the same cluster, or else at its gateway."""
+        """Return the host and port at which the nodes of `caller` reach a node.
+
+        This is its Service if both are in the same cluster, and its gateway otherwise.
+        """
         if owner.cluster == caller.cluster:
             service, port = names.p2p_service(release)
             return f"{service}.{namespace_of(self.network, owner)}", port
@@ -368,7 +377,10 @@ class _SubstratePlanner(NetworkPlanner):
         return host, self.find_port(owner, release.name)
 
     def p2p_endpoint(self, organization: Organization, release: NamedRelease, rpc: str | None = None) -> Endpoint:
-        """The other ports are not exposed, because a node's RPC methods are unsafe. `rpc` is their address in the cluster."""
+        """Return a node's p2p endpoint, the only exposed one because its RPC methods are unsafe.
+
+        `rpc` is the in-cluster address of the node's RPC port.
+        """
         backend = names.p2p_service(release)
         published = self.find_public_address(organization, release) if self.exposed else None
         return self.describe_endpoint(organization, release.name, "p2p", backend, published, health=rpc)
@@ -377,11 +389,11 @@ class _SubstratePlanner(NetworkPlanner):
 steps = _SubstratePlanner.plan
 
 
-def _supply_programs(network: Network, step: ReleaseStep) -> ReleaseStep:
-    """Return a finished step whose containers get their programs from `TOOLS_IMAGE`.
+def _supply_tools(network: Network, step: ReleaseStep) -> ReleaseStep:
+    """Return `step` with its containers changed to get their command-line tools from `TOOLS_IMAGE`.
 
-    Bevel's scripts install them at every start, from a Debian release that is no longer supported. Only Vault's own
-    program is still downloaded.
+    Bevel's scripts install these tools on every start, from a Debian release that is no longer supported. Only the
+    Vault CLI is still downloaded.
     """
     patches = table.WITH_CONTAINERS[step.chart]
     if step.chart == "dscp-ipfs-node":

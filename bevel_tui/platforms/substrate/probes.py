@@ -1,8 +1,8 @@
-"""Check Substrate nodes from pods in their own clusters: `system_health`, and the newest finalized block. Pure.
+"""Evaluate the `system_health` and the latest finalized block of Substrate nodes, as seen from a pod (no I/O).
 
-Bevel's gateway exposes only a node's p2p port, because its RPC allows unsafe methods. The pod that checks the
-gateways therefore sends requests to the RPC Service of every node in its own cluster. A node without an answer can be
-healthy, because a NetworkPolicy or a service mesh can block the pod, so the result is only a warning.
+Bevel's gateway only exposes a node's p2p port, because its RPC API allows unsafe methods. The probe pod therefore
+queries the RPC Service of every node in its own cluster. A node that does not respond only causes a warning, because a
+NetworkPolicy or service mesh may be blocking the pod.
 """
 
 from __future__ import annotations
@@ -23,30 +23,30 @@ from bevel_tui.records.text.shell import kubectl
 
 HEALTH = "ledger-health"
 FINALITY = "ledger-finality"
-#: seconds without a new finalized block after which a chain counts as halted; even an idle chain creates blocks every
-#: few seconds
+#: how long a chain can go without finalizing a block before it counts as halted; even an idle chain creates blocks
+#: every few seconds
 HALTED = 90.0
 _METHOD = "system_health"
 
 
 def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
-    """The requests of a pod in the endpoints' own cluster. Empty for nodes that answer requests through the gateway."""
+    """Return the requests that the probe pod should send, skipping nodes that can be queried through the gateway."""
     return [HostQuestion(host, (("health", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
 def judge(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
-    """One result for each node. `others` is the number of other nodes in the network."""
-    return [_judge_node(report, endpoint, others) for endpoint in with_health(endpoints)]
+    """Return a health result for each node. `others` is the number of other nodes in the network."""
+    return [_evaluate_node(report, endpoint, others) for endpoint in with_health(endpoints)]
 
 
 def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
-    """Whether a node is not healthy yet, so that another check is useful."""
-    waits = others > 0 and any(node.age > HALTED for node in _find_finalized_blocks(report, endpoints))
-    return waits or any(result.status in ("failed", "warning") for result in judge(report, endpoints, others))
+    """Return whether a retry may help, because some node is not healthy yet."""
+    is_stalled = others > 0 and any(node.age > HALTED for node in _find_finalized_blocks(report, endpoints))
+    return is_stalled or any(result.status in ("failed", "warning") for result in judge(report, endpoints, others))
 
 
 class FinalizedBlock(NamedTuple):
-    """The newest finalized block of a node, its age in seconds, and the hash of the chain's first block."""
+    """A node's latest finalized block, with its age in seconds and the hash of the chain's first block."""
 
     cluster: str
     target: str
@@ -56,7 +56,7 @@ class FinalizedBlock(NamedTuple):
 
 
 def _find_finalized_blocks(report: PodReport, endpoints: Sequence[Endpoint]) -> Iterator[FinalizedBlock]:
-    """The newest finalized blocks of all nodes that report them."""
+    """Yield the latest finalized block of each node that reported one."""
     if report.probe_log is None:
         return
     for host, port in map(health_address, with_health(endpoints)):
@@ -82,40 +82,43 @@ def compare(
     only: str,
     here: Iterable[CheckResult] = (),
 ) -> list[CheckResult]:
-    """Compare the finalized blocks of the nodes in cluster `only` with those of all others. Returns the problems, or
-    else one result for all nodes. Empty if no node reports its blocks."""
+    """Compare the finalized blocks of the nodes in cluster `only` with those of all other nodes.
+
+    Return a result for each problem, or one OK result if there are none. Return an empty list if no node in the cluster
+    reports its blocks.
+    """
     nodes = [node for report in reports for node in _find_finalized_blocks(report, endpoints.get(report.cluster, ()))]
     cluster_nodes = [node for node in nodes if node.cluster == only]
     if not cluster_nodes:
         return []
-    usual_genesis = Counter(node.first for node in sorted(nodes)).most_common(1)[0][0]
-    front = max((node for node in nodes if node.first == usual_genesis), key=lambda node: node.number)
-    problems = [problem for node in cluster_nodes if (problem := _find_problem(node, front))]
+    majority_genesis = Counter(node.first for node in sorted(nodes)).most_common(1)[0][0]
+    most_advanced = max((node for node in nodes if node.first == majority_genesis), key=lambda node: node.number)
+    problems = [problem for node in cluster_nodes if (problem := _find_problem(node, most_advanced))]
     if problems:
         return problems
     number = min(node.number for node in cluster_nodes)
     summary = f"new blocks are being finalized on every node in {only} (latest: {number})"
     evidence = tuple(f"{node.target}: block {node.number}, {node.age:.0f} s old" for node in cluster_nodes)
-    result = _begin_result(only, f"the nodes of {only}")
+    result = _make_result_factory(only, f"the nodes of {only}")
     return [result(status="ok", summary=summary, evidence=evidence, facts={"finalized": str(number)})]
 
 
-def _begin_result(cluster: str, target: str) -> partial[CheckResult]:
+def _make_result_factory(cluster: str, target: str) -> partial[CheckResult]:
     return partial(CheckResult, id=FINALITY, cluster=cluster, target=target, vantage=cluster)
 
 
-def _find_problem(node: FinalizedBlock, front: FinalizedBlock) -> CheckResult | None:
-    if node.first != front.first:
+def _find_problem(node: FinalizedBlock, most_advanced: FinalizedBlock) -> CheckResult | None:
+    if node.first != most_advanced.first:
         code = "ledger-other-genesis"
         remedy = TWO_LEDGERS
-        summary = f"it has a different ledger: its first block is {node.first}, but most nodes have {front.first}"
+        summary = (
+            f"it has a different ledger: its first block is {node.first}, but most nodes have {most_advanced.first}"
+        )
     elif node.age <= HALTED:
         return None
-    elif front.age <= HALTED:
+    elif most_advanced.age <= HALTED:
         code = "ledger-behind"
-        summary = (
-            f"it is behind: its latest finalized block is {node.number}, but {front.target} is at block {front.number}"
-        )
+        summary = f"it is behind: its latest finalized block is {node.number}, but {most_advanced.target} is at block {most_advanced.number}"
         remedy = "Check whether the node has peers (ledger-health), and read its log. A node that has just started catches up automatically."
     else:
         code = "ledger-halted"
@@ -127,10 +130,10 @@ def _find_problem(node: FinalizedBlock, front: FinalizedBlock) -> CheckResult | 
             "stopped or disconnected, and read their logs."
         )
     status = "warning" if code == "ledger-behind" else "failed"
-    return _begin_result(node.cluster, node.target)(status=status, summary=summary, code=code, remedy=remedy)
+    return _make_result_factory(node.cluster, node.target)(status=status, summary=summary, code=code, remedy=remedy)
 
 
-def _judge_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckResult:
+def _evaluate_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckResult:
     host, port = health_address(endpoint)
 
     def result(
@@ -146,38 +149,41 @@ def _judge_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckResu
         return result("skipped", f"not checked: {report.skipped}")
     answers = report.probe_log.answers(host, port)
     if set(answers) == {NO_PROGRAM}:
-        return result("skipped", "not tested: the test pod's image does not include curl")
+        return result("skipped", "not checked: the probe image does not include curl")
     node_health = next(filter(None, map(_parse_health, answers)), None)
     if node_health is None:
-        summary = f"the node did not report its health: {_describe_silence(answers)}"
-        return result("warning", summary, "ledger-untold", _UNTOLD, f"asked: {_METHOD}")
+        summary = f"the node did not report its health: {_describe_failed_query(answers)}"
+        return result("warning", summary, "ledger-untold", _NO_RESPONSE_REMEDY, f"queried: {_METHOD}")
     peers, syncing = node_health
     evidence = f"{_METHOD}: {peers} peers, isSyncing {str(syncing).lower()}; other nodes in the network: {others}"
     if peers == 0 and others > 0:
-        return result("failed", "the node has no peers", "ledger-no-peers", _ALONE, evidence)
-    has = f"the node has {peers} peer{'' if peers == 1 else 's'}"
+        return result("failed", "the node has no peers", "ledger-no-peers", _NO_PEERS_REMEDY, evidence)
+    peer_count = "1 peer" if peers == 1 else f"{peers} peers"
     if syncing:
-        return result("warning", f"{has} and is still downloading blocks", "ledger-syncing", _SYNCING, evidence)
-    return result("ok", f"{has} and is in sync", None, None, evidence)
+        summary = f"the node has {peer_count} and is still downloading blocks"
+        return result("warning", summary, "ledger-syncing", _SYNCING_REMEDY, evidence)
+    return result("ok", f"the node has {peer_count} and is in sync", None, None, evidence)
 
 
-def _describe_silence(answers: Sequence[str]) -> str:
+def _describe_failed_query(answers: Sequence[str]) -> str:
     if not answers:
         return "its Service has no address"
     response = next((answer for answer in answers if answer not in (NO_ANSWER, NO_PROGRAM)), "")
     return f"it responded with {response[:60]!r}" if response else "no response"
 
 
-_ALONE = (
+_NO_PEERS_REMEDY = (
     "Check whether the p2p ports of the other nodes can be reached (see the tcp-connect and cluster-path checks). "
     "Then read this node's log to see whether the chain accepts its key and the boot node's ID is correct."
 )
-_SYNCING = "Wait for the node to catch up. If the problem persists, read its log."
-_UNTOLD = "Check whether the pod is running, and whether a NetworkPolicy or a service mesh blocks its RPC port."
+_SYNCING_REMEDY = "Wait for the node to catch up. If the problem persists, read its log."
+_NO_RESPONSE_REMEDY = (
+    "Check whether the pod is running, and whether a NetworkPolicy or a service mesh blocks its RPC port."
+)
 
 
 def _parse_health(answer: str) -> tuple[int, bool] | None:
-    """The answer to a JSON-RPC request as (peers, whether the node still fetches blocks). None if it is invalid."""
+    """Parse a `system_health` response into (peer count, whether the node is syncing), or None if it is invalid."""
     try:
         result = json.loads(answer.partition(";")[0])["result"]
         return int(result["peers"]), bool(result["isSyncing"])

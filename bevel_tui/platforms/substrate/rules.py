@@ -1,4 +1,4 @@
-"""Rules for Substrate: validators, admitted nodes, names and IPFS nodes."""
+"""Validation rules for Substrate presets: validators, permitted nodes, names and IPFS nodes."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from bevel_tui.platforms.substrate import names
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
-#: the least number of validators with which the finality gadget (GRANDPA) tolerates a failure
+#: the minimum number of validators at which the finality gadget (GRANDPA) tolerates one failure
 BFT_VALIDATORS = 4
 #: the runtime's limit: MaxAuthorities of the pallets Aura and GRANDPA in dscp-node, as in Substrate's node template
 MAX_VALIDATORS = 32
 
 
 def check_validators(network: Network) -> Iterator[PresetProblem]:
-    """The founder needs a validator, because all other nodes connect to it first. Any organization can have more."""
+    """Check the total number of validators, and that the founder has one to serve as the boot node."""
     path = ("organizations", 0, "substrate", "validators")
     total = sum(names.roles(o).validators for o in network.organizations)
     if names.roles(organizations.founder(network)).validators == 0:
@@ -44,9 +44,9 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_members(network: Network) -> Iterator[PresetProblem]:
-    """An organization with nodes needs a member. For each member, the genesis admits only the nodes of its own
-    organization.
+    """Check that every organization has a member node.
 
+    The genesis admits nodes through members, and each member only admits the nodes of its own organization.
     [substrate-genesis/templates/genesis.yaml, nodeAuthorization.nodes]
     """
     for i, organization in enumerate(network.organizations):
@@ -58,26 +58,28 @@ def check_members(network: Network) -> Iterator[PresetProblem]:
             yield error(
                 "validators-alone",
                 path,
-                f"{organization.name} has validators, but no member: Bevel's genesis admits nodes through the "
+                f"{organization.name} has validators but no member; Bevel's genesis admits nodes through the "
                 "members of their organization, so other nodes would not connect to these validators; one member is enough",
             )
         elif node_counts.members == 0:
             yield error(
                 "ipfs-alone",
                 path,
-                f"{organization.name} has IPFS nodes, but no member: IPFS nodes get their swarm keys from a member in their namespace; one member is enough",
+                f"{organization.name} has IPFS nodes but no member; IPFS nodes get their swarm keys from a member in their namespace; one member is enough",
             )
 
 
 def check_version(network: Network) -> Iterator[PresetProblem]:
-    """The chart must be able to start the nodes."""
+    """Check that Bevel's chart can run the requested version of the node."""
     obstacle = find_obstacle(read_limits("substrate"), names.read_settings(network).version)
     yield from report_obstacle(network, "dscp-node", obstacle)
 
 
 def check_chart_word(network: Network) -> Iterator[PresetProblem]:
-    """A release name that contains the chart name changes the names of the release's objects.
-    [substrate-node/_helpers.tpl]"""
+    """Check that no organization name contains the chart name, which would change the names of its objects.
+
+    [substrate-node/_helpers.tpl]
+    """
     for i, organization in enumerate(network.organizations):
         if names.NODE_CHART in organization.name:
             yield error(
@@ -89,9 +91,9 @@ def check_chart_word(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_ipfs_clusters(network: Network) -> Iterator[PresetProblem]:
-    """IPFS nodes announce a name that works only in their own cluster, and no value changes that.
+    """Warn if IPFS nodes span several clusters, because they announce a name that only resolves in their own.
 
-    [dscp-ipfs-node/templates/statefulset.yaml, Addresses.Announce]
+    No chart value changes this. [dscp-ipfs-node/templates/statefulset.yaml, Addresses.Announce]
     """
     places = [
         (i, organization)

@@ -1,4 +1,4 @@
-"""The preset's settings for a Substrate network and its organizations."""
+"""Preset settings for a Substrate network and its organizations."""
 
 from __future__ import annotations
 
@@ -41,5 +41,5 @@ class SubstrateRoles(Model):
 
 
 def count_needed_validators(total: int) -> int:
-    """The number of validators with which GRANDPA finalizes blocks: more than two thirds."""
+    """Return how many validators GRANDPA needs to finalize blocks, which is more than two thirds."""
     return 2 * total // 3 + 1

@@ -1,1 +1,1 @@
-"""The patches of Bevel's charts for Indy, by chart. `platforms.patch_catalogue` finds them."""
+"""Patches for Bevel's Indy charts, grouped by chart and discovered by `platforms.patch_catalogue`."""

@@ -1,4 +1,4 @@
-"""Patches of the charts for Indy's keys, genesis and identities, so that their Jobs can run again."""
+"""Patches that make the Jobs in Indy's key, genesis and identity charts safe to rerun."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ from bevel_tui.records.text.shell import read_script
 
 #: Bash functions for the keys Job. `$1` is an identity, `$2` the JSON of its keys, `$namespace` the Job's namespace.
 _KEY_FUNCTIONS = "namespace={{ .Release.Namespace }}\n" + read_script(indy.__file__, "key_functions.sh")
-#: The script of the registration Job. CALL stands for `indy-ledger.sh` in the Job's image, which leaves a wallet, a pool
-#: and `txn_result.txt`.
+#: The script of the registration Job. CALL is a placeholder for `indy-ledger.sh` in the Job's image, which leaves
+#: behind a wallet, a pool and `txn_result.txt`.
 _REGISTRATION = read_script(indy.__file__, "register_once.sh")
 
 
 @define_patch(KEYS_OF_ONE_RUN, "indy-key-mgmt")
 def keys_of_one_run(tree: Tree) -> Tree:
-    """Let an interrupted keys Job continue with the keys of its first run.
+    """Make an interrupted key Job resume with the keys from its first run.
 
-    Each run creates new keys, but writes only the missing Secrets. After an interruption, an identity had Secrets
-    from two runs and could never sign. [indy-key-mgmt/templates/job.yaml]
+    The upstream Job generates new keys on every run but only writes the missing Secrets. After an interruption, an
+    identity would have Secrets from two different runs and could never sign. [indy-key-mgmt/templates/job.yaml]
     """
     tree = replace_in_templates(
         tree,
@@ -46,11 +46,11 @@ def keys_of_one_run(tree: Tree) -> Tree:
 
 @define_patch(GENESIS_ONCE, "indy-genesis")
 def genesis_once(tree: Tree) -> Tree:
-    """Let the genesis Job succeed if the same genesis exists already.
+    """Make the genesis Job succeed if an identical genesis already exists.
 
-    The Job creates dtg and ptg without a check, so it always fails after an earlier run or an interruption. The
-    genesis depends only on keys and addresses, so a repetition gives the same one. The Job still refuses a different
-    genesis. [indy-genesis/templates/genesis-job.yaml]
+    The upstream Job creates the dtg and ptg ConfigMaps unconditionally, so it always fails after an earlier or
+    interrupted run. The genesis only depends on keys and addresses, so a rerun produces the same one. The Job still
+    fails if the existing genesis is different. [indy-genesis/templates/genesis-job.yaml]
     """
     return replace_in_templates(
         tree,
@@ -64,14 +64,14 @@ def genesis_once(tree: Tree) -> Tree:
 
 @define_patch(REGISTERED_ONCE, "indy-register-identity")
 def registered_once(tree: Tree) -> Tree:
-    """Let a registration succeed if the ledger already has the identity with the same key and role.
+    """Make a registration succeed if the ledger already has the identity with the same key and role.
 
-    The ledger refuses a second registration of an identity, so a repeated Job always failed.
+    The ledger rejects a second registration of the same identity, so the upstream Job always fails when it is rerun.
     [indy-register-identity/templates/job.yaml]
     """
     return replace_in_templates(
         tree,
         r"^( +)(\./home/indy-ledger\.sh .*);$",
         indent_lines(_REGISTRATION).replace("CALL", r"\2"),
-        what="calls of indy-ledger.sh",
+        what="calls to indy-ledger.sh",
     )

@@ -1,4 +1,4 @@
-"""Which Indy release gets which patch, before those of `release_steps.common_patches`."""
+"""The patches that each Indy chart gets, ahead of `release_steps.common_patches`."""
 
 from __future__ import annotations
 
@@ -14,5 +14,5 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
     "indy-register-identity": ((REGISTERED_ONCE,),),
 }
 
-#: those that go with the images of the current defaults
+#: the additional patches for networks that use the current default images
 WITH_CONTAINERS: dict[str, tuple[str, ...]] = {"indy-key-mgmt": (NO_DOWNLOADS,)}

@@ -1,1 +1,1 @@
-"""The patches of Bevel's charts for Substrate, by chart. `platforms.patch_catalogue` finds them."""
+"""Patches for Bevel's Substrate charts, grouped by chart and discovered by `platforms.patch_catalogue`."""

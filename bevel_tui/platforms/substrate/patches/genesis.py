@@ -1,4 +1,4 @@
-"""Patches of substrate-genesis."""
+"""Patches for the substrate-genesis chart."""
 
 from __future__ import annotations
 
@@ -17,9 +17,10 @@ from bevel_tui.records.text.shell import read_script
 
 @define_patch(SUDO_IN_SECRET, "substrate-genesis")
 def store_sudo_in_secret(tree: Tree) -> Tree:
-    """Write the phrase of the chain's sudo key into a Secret. The original writes it into the ConfigMap with the genesis.
+    """Store the seed phrase of the chain's sudo key in a Secret instead of the genesis ConfigMap.
 
-    The ConfigMap comes last, because a repeated Job creates a new chain unless it exists. [substrate-genesis/templates/genesis.yaml]
+    The ConfigMap is created last, because a rerun of the Job only generates a new chain if the ConfigMap is missing.
+    [substrate-genesis/templates/genesis.yaml]
     """
     return replace_in_templates(
         tree,
@@ -31,15 +32,18 @@ def store_sudo_in_secret(tree: Tree) -> Tree:
 
 @define_patch(BASE58_WITH_JQ, "substrate-genesis")
 def decode_base58_with_jq(tree: Tree) -> Tree:
-    """Let jq turn a node's id into its bytes, so that the Job needs no base58, xxd and bc. [substrate-genesis/templates/genesis.yaml]"""
+    """Decode node IDs with jq, so that the Job does not need base58, xxd or bc.
+
+    [substrate-genesis/templates/genesis.yaml]
+    """
     program = " ".join(read_script(substrate.__file__, "decode_base58.jq").split())
     tree = replace_in_templates(
         tree,
         r"^( +)base58=\$\(echo .*\n +arr_node_id=.*$",
         rf"""\1arr_node_id=($(echo "$node_id" | jq -R '{program}'))""",
-        what="decodings of a node's id",
+        what="commands that decode a node ID",
         times=2,
     )
     return replace_in_templates(
-        tree, r'\$\(echo "obase=10; ibase=16; \$byte" \| bc\)', "$byte", what="calls of bc", times=2
+        tree, r'\$\(echo "obase=10; ibase=16; \$byte" \| bc\)', "$byte", what="calls to bc", times=2
     )

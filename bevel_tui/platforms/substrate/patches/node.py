@@ -1,4 +1,4 @@
-"""Patches of substrate-node."""
+"""Patches for the substrate-node chart."""
 
 from __future__ import annotations
 
@@ -36,12 +36,13 @@ _VOLUMES = f"""\
 
 @define_patch(MOUNTED_KEYS, "substrate-node")
 def mount_keys(tree: Tree) -> Tree:
-    """Let a node read its keys and the chain's specification from volumes, so that it needs no token.
+    """Make a node read its keys and the chain specification from volumes, so that it needs no API token.
 
-    The original downloads kubectl and reads them in the node's own container. [substrate-node/templates/statefulset.yaml]
+    The upstream chart downloads kubectl and fetches them from inside the node's container.
+    [substrate-node/templates/statefulset.yaml]
     """
     for what, pattern, new, times in (
-        ("downloads of kubectl", r'^ +echo "STEP-2: Download.*\n(?:.*kubectl.*\n){4}', "", 1),
+        ("kubectl downloads", r'^ +echo "STEP-2: Download.*\n(?:.*kubectl.*\n){4}', "", 1),
         (
             "reads of the genesis",
             rf"\$\(kubectl get configmap \"{GENESIS}\" {_NAMESPACE} .*\)$",
@@ -60,8 +61,8 @@ def mount_keys(tree: Tree) -> Tree:
             f"cat {KEYS_FOLDER}/{KEYS_KEY}",
             3,
         ),
-        ("mounts of the key store", r"^(?= {10}- mountPath: /secrets$)", _MOUNTS, 1),
-        ("volumes for the key store", r"^(?= {8}- name: keystore$)", _VOLUMES, 1),
+        ("keystore mounts", r"^(?= {10}- mountPath: /secrets$)", _MOUNTS, 1),
+        ("keystore volumes", r"^(?= {8}- name: keystore$)", _VOLUMES, 1),
     ):
         tree = replace_in_templates(tree, pattern, new, what=what, times=times)
     return tree

@@ -1,4 +1,4 @@
-"""Which Substrate release gets which patch."""
+"""The patches that each Substrate chart gets."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ PLACED = "placed"
 BY_CHART: dict[str, tuple[Row, ...]] = {
     "substrate-key-gen": ((POD_PLACEMENT, PLACED),),
     "substrate-genesis": ((POD_PLACEMENT, PLACED), (SUDO_IN_SECRET, CLOSED)),
-    "substrate-node": ((MOUNTED_KEYS, CLOSED),),  # this chart has values for placement
+    "substrate-node": ((MOUNTED_KEYS, CLOSED),),  # this chart supports placement through its values
     "dscp-ipfs-node": ((POD_PLACEMENT, PLACED),),
 }
 
-#: those that go with the images of the current defaults
+#: the additional patches for networks that use the current default images
 WITH_CONTAINERS: dict[str, tuple[str, ...]] = {
     "substrate-key-gen": (NO_DOWNLOADS,),
     "substrate-genesis": (NO_DOWNLOADS, BASE58_WITH_JQ),
