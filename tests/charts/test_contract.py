@@ -22,6 +22,8 @@ from bevel_tui.records.steps import ReleaseStep, Step
 from tests.charts.summaries import summary
 from tests.charts.topologies import TOPOLOGIES, Topology
 
+pytestmark = pytest.mark.outside
+
 HERE = Path(__file__).parent
 
 

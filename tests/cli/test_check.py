@@ -20,6 +20,7 @@ import yaml
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.steps import ObjectRef
+from tests.marks import repeated
 
 pytestmark = pytest.mark.sandbox
 
@@ -200,7 +201,7 @@ def slow(tmp_path: Path) -> str:
     return str(path)
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
+@pytest.mark.parametrize("number", [signal.SIGINT, repeated(signal.SIGKILL)])
 def test_a_look_that_is_cut_off_leaves_no_pod(kubeconfig: str, slow: str, number: signal.Signals) -> None:
     """After Ctrl-C we take the Job away; after a kill the cluster does, when its time is over."""
     with there(kubeconfig, EAST, inside(paths="127.101.1.1:80 timeout")):

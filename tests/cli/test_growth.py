@@ -18,7 +18,7 @@ from tests.cli.connecting import handshakes, leaked, profiles
 from tests.cli.operating import Operator, Run, applied, touched, validators, versions
 
 # Each test runs a dozen deployments, which can take longer than the usual limit on a busy machine.
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1200)]
+pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(1200)]
 
 ROOT = Path(__file__).parents[2]
 

@@ -21,6 +21,8 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.marks import repeat_except
+
 pytestmark = pytest.mark.sandbox
 
 Run = Callable[..., subprocess.CompletedProcess[str]]
@@ -79,7 +81,7 @@ class Operator:
         return self.process is not None and self.process.poll() is None
 
 
-@pytest.fixture(params=PRESETS)
+@pytest.fixture(params=repeat_except(PRESETS, "fabric-two-clusters"))
 def preset(request: pytest.FixtureRequest) -> str:
     return str(request.param)
 

@@ -35,6 +35,7 @@ def preset(tmp_path: Path) -> str:
     return str(path)
 
 
+@pytest.mark.repeated
 def test_a_newcomer_with_a_cluster_of_its_own(
     bevel: Run, preset: str, operators: tuple[Operator, ...], tmp_path: Path
 ) -> None:

@@ -17,6 +17,7 @@ from tests.control_plane.playing import Player
 from tests.operations.adopt.fabric import Readme
 
 
+@pytest.mark.repeated
 @pytest.mark.timeout(600)
 async def test_an_adopted_network_stays_and_grows(
     start_planes: Callable[..., list[Plane]], play: Callable[..., Player], tmp_path: Path

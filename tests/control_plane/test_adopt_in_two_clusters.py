@@ -17,6 +17,8 @@ from tests.operations.adopt import besu, corda, corda_enterprise, indy, quorum
 from tests.operations.adopt.fabric import Readme
 from tests.vault_program import VAULT
 
+pytestmark = pytest.mark.repeated
+
 NETWORKS: dict[str, tuple[Callable[[Customer], Awaitable[None]], Expected]] = {
     "besu": (
         besu.two_clusters,

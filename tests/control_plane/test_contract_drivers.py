@@ -13,6 +13,8 @@ from tests.clusters.helm.test_drivers_contract import site  # noqa: F401 - a fix
 from tests.control_plane.conftest import Play, Start
 from tests.control_plane.planes import write_kubeconfig
 
+pytestmark = pytest.mark.repeated
+
 pytestmark: list[pytest.MarkDecorator] = []
 
 

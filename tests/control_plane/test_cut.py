@@ -21,6 +21,7 @@ from tests.faults.seeds import Site
 from tests.faults.soak import SMALL, TINY, helm_program
 
 pytestmark = [
+    pytest.mark.repeated,
     pytest.mark.skipif(sys.platform != "linux", reason="descendants are found through /proc"),
     pytest.mark.timeout(900),
 ]

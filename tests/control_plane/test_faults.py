@@ -29,7 +29,7 @@ TINY = ROOT / "tests" / "faults" / "tiny.yaml"
 WHERE = "alpha-bes"
 #: for one run: what is refused for good is seen to be so before
 BUDGET = "40s"
-pytestmark = pytest.mark.timeout(400)
+pytestmark = [pytest.mark.repeated, pytest.mark.timeout(400)]
 
 
 class Site:

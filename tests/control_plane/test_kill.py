@@ -18,6 +18,8 @@ import pytest
 from tests.faults.grounds import Ground, real
 from tests.faults.soak import SMALL, TINY, one_by_one, side_by_side
 
+pytestmark = pytest.mark.repeated
+
 SEEDS = int(os.environ.get("BEVEL_TUI_SEEDS", "10"))
 #: of them those that have two clusters to themselves
 WIDE = SEEDS // 5

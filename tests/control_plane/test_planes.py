@@ -34,6 +34,7 @@ def test_real_control_planes_are_built(control_plane: Path) -> None:
     assert out.stdout.strip() == f"Kubernetes v{binary.VERSION}"
 
 
+@pytest.mark.repeated
 async def test_two_clusters_are_two(start_planes: Callable[..., list[Plane]], tmp_path: Path) -> None:
     east, west = start_planes("east", "west")
     kubeconfig = write_kubeconfig(tmp_path / "kubeconfig", [east, west])
@@ -53,6 +54,7 @@ async def test_two_clusters_are_two(start_planes: Callable[..., list[Plane]], tm
         Plane.request(Plane("x", east.folder, east.programs, west.port, west.ca, east.tokens), "GET", "/version")
 
 
+@pytest.mark.repeated
 async def test_an_api_server_comes_back_with_all_it_held(start_planes: Callable[..., list[Plane]]) -> None:
     (plane,) = start_planes("again")
     plane.request("POST", "/api/v1/namespaces", {"metadata": {"name": "kept"}})

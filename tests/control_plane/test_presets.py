@@ -23,6 +23,7 @@ from bevel_tui.records.steps import ReleaseStep
 from tests import preloaded
 from tests.control_plane.planes import Plane, write_kubeconfig
 from tests.control_plane.playing import Player
+from tests.marks import repeat_except
 
 ROOT = Path(__file__).parents[2]
 PRESETS = sorted(path.stem for path in (ROOT / "presets").glob("*.yaml"))
@@ -98,8 +99,13 @@ BEVEL_CHARTS = [
 @pytest.mark.parametrize(
     ("preset", "charts"),
     [
-        *((preset, "stand-in") for preset in CHOSEN),
-        *(pytest.param(preset, "bevel", marks=BEVEL_CHARTS) for preset in PRESETS),
+        *repeat_except(((preset, "stand-in") for preset in CHOSEN), ("fabric-chaincode", "stand-in")),
+        pytest.param("fabric-chaincode", "bevel", marks=BEVEL_CHARTS),
+        *(
+            pytest.param(preset, "bevel", marks=[*BEVEL_CHARTS, pytest.mark.repeated])
+            for preset in PRESETS
+            if preset != "fabric-chaincode"
+        ),
     ],
 )
 def test_a_preset_deploys_is_reachable_and_stays_as_it_is(

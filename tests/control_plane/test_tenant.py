@@ -10,6 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 
 from tests.control_plane.planes import Plane, write_kubeconfig
@@ -59,6 +60,7 @@ def require_label(plane: Plane) -> None:
     refused(lambda: plane.request("POST", "/api/v1/namespaces/default/pods?dryRun=All", probe), 422)
 
 
+@pytest.mark.repeated
 def test_a_team_needs_no_cluster_wide_right(
     start_planes: Callable[..., list[Plane]], play: Callable[..., Player], tmp_path: Path
 ) -> None:

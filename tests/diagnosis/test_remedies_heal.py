@@ -61,6 +61,7 @@ NOT_TYPED = {
 HALVES = {2024: BROKEN[: len(BROKEN) // 2], 2026: BROKEN[len(BROKEN) // 2 :]}
 
 
+@pytest.mark.repeated
 async def test_a_rollout_of_everything_is_no_problem(tmp_path: Path) -> None:
     async with sandbox(tmp_path, 2026) as person:
         said = await person.run("k rollout restart statefulset; kubectl -n carrier-net rollout restart statefulset")
@@ -69,6 +70,7 @@ async def test_a_rollout_of_everything_is_no_problem(tmp_path: Path) -> None:
             assert [(finding.code, finding.cause) for finding in (await person.look()).findings] == []
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("defaults", HALVES)
 async def test_proposed_commands_mend_what_people_broke(defaults: int, tmp_path: Path) -> None:
     async with sandbox(tmp_path, defaults) as person:

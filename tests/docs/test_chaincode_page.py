@@ -23,7 +23,7 @@ from tests.docs.pages import commands
 from tests.offline.attempts import guard_environment
 from tests.sandbox.conftest import running
 
-pytestmark = pytest.mark.sandbox
+pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 
 PAGE = Path(__file__).parents[2] / "docs" / "chaincode.md"
 REST = """

@@ -64,6 +64,7 @@ def withhold_blocks(scene: Scene, cluster: str, survivors: str) -> None:
     scene.spoil(cluster, answer_without_block)
 
 
+@pytest.mark.repeated
 async def test_a_consortium_is_founded_restored_and_dissolved(scene: Scene) -> None:
     await deploy(scene)
     assert list_validators(scene) == ALL_FOUR
@@ -92,6 +93,7 @@ async def test_a_consortium_is_founded_restored_and_dissolved(scene: Scene) -> N
     assert list_validators(scene) == {"validator-1", "validator-2"}
 
 
+@pytest.mark.repeated
 async def test_an_old_network_is_upgraded_and_moves_a_validator(scene: Scene) -> None:
     old = change_network(scene.network, (2, 0), (0, 1)).model_copy(update={"defaults": 2024})
     await deploy(scene, old)
@@ -104,6 +106,7 @@ async def test_an_old_network_is_upgraded_and_moves_a_validator(scene: Scene) ->
     assert all(b'data-storage-format="FOREST"' in node.config for node in scene.ledger.nodes())
 
 
+@pytest.mark.repeated
 async def test_operators_exchange_bundles_and_admit_each_others_nodes(scene: Scene) -> None:
     options = RunOptions(kubeconfig=scene.kubeconfig)
 

@@ -97,6 +97,7 @@ async def test_a_line_that_hangs_from_the_start(scene: Scene, tmp_path: Path, mo
         assert scene.writes("east") == before
 
 
+@pytest.mark.repeated
 @fault(
     "hanging connections",
     "a cluster that falls silent half-way keeps nobody else; the budget ends the run, and the next start finishes",

@@ -22,6 +22,7 @@ from bevel_tui.operations.deploy.run import event_log as journal
 from bevel_tui.records.steps import ObjectRef
 from tests.faults.catalogue import fault
 from tests.faults.scene import Scene, answer, ended, every
+from tests.marks import repeated
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
@@ -48,6 +49,7 @@ async def test_too_many_requests_now_and_then(scene: Scene) -> None:
     assert refused > 10
 
 
+@pytest.mark.repeated
 @fault("500 bursts", "what only reads is repeated; the run succeeds")
 async def test_bursts_of_500_when_something_is_read_by_us(scene: Scene) -> None:
     turn = every(5)
@@ -66,6 +68,7 @@ async def test_bursts_of_500_when_something_is_read_by_us(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0
 
 
+@pytest.mark.repeated
 @fault("slow API", "at 0.15 s per request (real time, Helm included) the run succeeds")
 async def test_a_slow_api_server(scene: Scene) -> None:
     async def slowly(_: Any) -> None:
@@ -106,6 +109,7 @@ async def test_run_survives_closed_watches_and_expired_history(scene: Scene) -> 
     assert resumed, "no watch was taken up from a place that had been forgotten: no 410 was met"
 
 
+@pytest.mark.repeated
 @fault("disk full for the journal", "one that cannot be opened is a notice as well")
 async def test_a_journal_that_cannot_be_written_is_a_notice(scene: Scene, tmp_path: Path, monkeypatch: Any) -> None:
     (tmp_path / "file").write_text("")
@@ -115,6 +119,7 @@ async def test_a_journal_that_cannot_be_written_is_a_notice(scene: Scene, tmp_pa
     assert any(e.type == "notice" and "journal" in e.text.lower() for e in events)
 
 
+@pytest.mark.repeated
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="no device that is always full")
 @fault("disk full for the journal", "a notice says so once; the run succeeds without a journal")
 async def test_full_disk_under_the_journal_gives_a_notice(scene: Scene, monkeypatch: Any) -> None:
@@ -145,6 +150,7 @@ printf '{{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential"
 """
 
 
+@pytest.mark.repeated
 @fault("expired and rotated credentials", "the exec plugin is called once more, not per request; the run goes on")
 async def test_rotated_credentials_are_fetched_again(scene: Scene, tmp_path: Path) -> None:
     """The old token is refused from one moment on; the plugin of the kubeconfig gives another."""
@@ -206,7 +212,7 @@ async def test_an_api_server_that_restarts(scene: Scene) -> None:
     assert code == 0, reasons
 
 
-@pytest.mark.parametrize("resource", ["secrets", "configmaps"])
+@pytest.mark.parametrize("resource", ["secrets", repeated("configmaps")])
 async def test_next_run_repairs_a_hook_that_met_an_outage(scene: Scene, resource: str) -> None:
     """Bevel's hook Jobs do not repeat a request, and fail at their first restart (backoffLimit: 1)."""
     server = scene.servers["east"]
@@ -239,6 +245,7 @@ async def test_unreachable_cluster_at_the_start_prevents_all_changes(scene: Scen
     assert scene.writes("east") == before
 
 
+@pytest.mark.repeated
 @two
 @fault("one cluster dying half-way", "the others go on as far as their needs allow; the next start finishes")
 async def test_failed_cluster_does_not_stop_the_other(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -307,6 +314,7 @@ async def test_a_webhook_without_endpoints_is_quoted(scene: Scene) -> None:
     assert "policy.example.test" in reasons
 
 
+@pytest.mark.repeated
 @fault("full etcd", "the refusal is quoted; once there is room the next start finishes")
 async def test_next_run_completes_after_etcd_had_no_space(scene: Scene) -> None:
     full = True
@@ -371,6 +379,7 @@ async def test_a_limit_range_that_refuses_the_pods_is_quoted(scene: Scene) -> No
     assert events[-1].duration < budget(events)
 
 
+@pytest.mark.repeated
 async def test_a_deployment_waits_for_the_removal_of_the_last_network(scene: Scene) -> None:
     """`destroy` returns while Kubernetes still deletes the namespace with the inventory."""
     home = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "bevel-tui"}}

@@ -20,6 +20,7 @@ pytestmark = [
 ]
 
 
+@pytest.mark.repeated
 def test_next_run_completes_after_a_random_interruption(tmp_path: Path) -> None:
     with simulated(TINY, 100.0, tmp_path) as ground:
         seeds = side_by_side([ground], range(2), tmp_path / "seeds")

@@ -48,6 +48,7 @@ def with_member(network: Network, name: str, cluster: str) -> Network:
     return network.model_copy(update={"organizations": (*network.organizations, other)})
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("scene", [SMALL], indirect=True)
 async def test_lost_keys_are_created_anew_only_on_request(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0
@@ -111,6 +112,7 @@ async def test_lost_keys_in_one_cluster_are_refused(scene: Scene) -> None:
     assert f"contains nothing that belongs to {organization.name}" in await refusal(scene)
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("scene", [SMALL], indirect=True)
 async def test_a_network_continues_without_a_cluster_that_is_gone(scene: Scene, tmp_path: Path) -> None:
     assert ended(await scene.deploy(check=False))[0] == 0

@@ -86,6 +86,7 @@ def impatient(network: Network) -> Network:
     return network.model_copy(update={"probe": network.probe.model_copy(update={"retry": 5.0})})
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("scene", ["besu-two-clusters", "quorum-two-clusters"], indirect=True)
 async def test_restored_validators_take_the_ledger_of_the_others(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0
@@ -98,6 +99,7 @@ async def test_restored_validators_take_the_ledger_of_the_others(scene: Scene) -
     assert min(number for number, _ in now) >= height
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_validators_wait_until_the_others_reach_them(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0
@@ -119,6 +121,7 @@ async def test_validators_wait_until_the_others_reach_them(scene: Scene) -> None
     assert {block for _, block in blocks(scene, "east", "west").values()} == {first}
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_a_new_ledger_begins_if_the_user_allows_it(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0
@@ -148,6 +151,7 @@ async def test_a_single_validator_without_its_volume_is_refused(scene: Scene) ->
     assert ended(await scene.deploy(allow_destructive=("genesis",)))[0] == 0
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_one_replaced_validator_waits_for_nobody(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0
@@ -163,6 +167,7 @@ async def test_one_replaced_validator_waits_for_nobody(scene: Scene) -> None:
     assert (ended(events)[0], waits(events)) == (0, set())
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_a_silent_ledger_elsewhere_is_only_a_warning(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0

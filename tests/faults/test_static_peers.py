@@ -13,6 +13,7 @@ from tests.faults.scene import Scene, ended
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_peers_connect_though_records_come_late(scene: Scene) -> None:
     troubles = scene.world.active_faults

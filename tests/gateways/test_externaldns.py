@@ -92,6 +92,7 @@ def test_no_flag_is_given_twice() -> None:
     assert release(network()).values["extraArgs"] == [externaldns.WILDCARD]
 
 
+@pytest.mark.outside
 def test_the_sketch_is_the_charts(tmp_path: Any) -> None:
     """Against the real chart, if `external_dns.binary` finds it."""
     folder = binary.chart()

@@ -9,7 +9,7 @@ from bevel_tui.records.events import Notice
 from tests.gateways.pairs import make_pair
 from tests.gateways.test_pair_deployments import clusters  # noqa: F401 - a fixture
 
-pytestmark = pytest.mark.sandbox
+pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 
 
 @pytest.mark.parametrize("is_moved", [True, pytest.param(False, marks=pytest.mark.repeated)])

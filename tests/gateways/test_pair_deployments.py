@@ -85,6 +85,7 @@ async def test_besu_moves_through_all_gateways_without_a_restart(clusters):
     assert (metadata["generation"], metadata.get("annotations")) == (1, None)
 
 
+@pytest.mark.repeated
 async def test_former_preset_reverts_a_move_that_failed(clusters):
     former = make_pair("besu", "ambassador", ("dns", {"mode": "external-dns"}))
     await clusters.run(api.deploy, former, check=False)
@@ -100,6 +101,7 @@ async def test_former_preset_reverts_a_move_that_failed(clusters):
     assert await clusters.east.list("networking.k8s.io/v1", "Ingress") == []
 
 
+@pytest.mark.repeated
 async def test_fabric_deploys_after_the_printed_listeners_are_added(clusters):
     network = make_pair("fabric", "gateway-api")
     await clusters.run(api.deploy, network, exit_code=1)

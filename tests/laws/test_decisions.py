@@ -22,6 +22,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import AddressStep, ObjectRef, ReleaseStep
 from tests.laws.world import World
 
+pytestmark = pytest.mark.quick
+
 SITES = ("east", "west", "south")
 #: the nodes of the founder and of the two other organizations
 NODES = {

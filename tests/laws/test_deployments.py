@@ -16,6 +16,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.laws.cases import BASES, CASES, REFUSED_BY_CLUSTER, Seen
+from tests.marks import repeat_except
 from tests.network.documents import change, network
 
 pytestmark = pytest.mark.sandbox
@@ -58,7 +59,7 @@ class Site:
         return {case.path for case in cases if case.fate.text in texts[case.fate.kind]}
 
 
-@pytest.mark.parametrize("ledger", CASES)
+@pytest.mark.parametrize("ledger", repeat_except(CASES, "fabric"))
 async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, monkeypatch):
     monkeypatch.setenv("A", "first")
     monkeypatch.setenv("B", "second")
@@ -93,6 +94,7 @@ async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, mo
         assert await site.list_refusals(base)
 
 
+@pytest.mark.repeated
 async def test_only_a_version_that_ran_forbids_the_way_back(tmp_path):
     old, mistyped, new = (
         change(BASES["besu"], *ONE_CLUSTER, ("platform.version", version))

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+pytestmark = pytest.mark.outside
+
 
 def test_no_module_imports_itself_through_others() -> None:
     pytest.importorskip("grimp")

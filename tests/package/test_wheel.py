@@ -15,6 +15,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.marks import repeat_except, repeated
+
 ROOT = Path(__file__).parents[2]
 PYTHONS = ["3.11", "3.12", "3.13"]
 
@@ -75,7 +77,7 @@ def test_what_is_in_it(wheel: Path) -> None:
     ]
 
 
-@pytest.mark.parametrize("python", PYTHONS)
+@pytest.mark.parametrize("python", repeat_except(PYTHONS, PYTHONS[0], PYTHONS[-1]))
 def test_it_works_where_nothing_else_is_installed(wheel: Path, python: str, tmp_path: Path) -> None:
     interpreter = found(python)
     if interpreter is None:
@@ -113,7 +115,7 @@ def installer(name: str) -> Path | None:
     return None
 
 
-@pytest.mark.parametrize("name", ["uv", "pipx"])
+@pytest.mark.parametrize("name", ["uv", repeated("pipx")])
 def test_it_is_installed_as_a_program_of_its_own(wheel: Path, name: str, tmp_path: Path) -> None:
     """`uv tool install` and `pipx install`: both console scripts are there, and removing leaves none."""
     program = installer(name)

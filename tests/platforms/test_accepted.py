@@ -57,6 +57,7 @@ def place(manifest: dict[str, Any]) -> str:
     return f"{group}{within}/{PLURALS.get(kind, kind.lower() + 's')}?dryRun=All&fieldValidation=Strict"
 
 
+@pytest.mark.repeated
 async def test_every_builtin_object_is_accepted(plane: planes.Plane) -> None:
     refused: dict[str, str] = {}
     asked: set[str] = set()

@@ -28,6 +28,7 @@ def read_dashboard(preset: dict[str, Any]) -> dict[str, Any]:
     return dict(json.loads(text))
 
 
+@pytest.mark.outside
 @pytest.mark.parametrize("platform", PRESETS)
 def test_grafana_knows_every_field(platform: str) -> None:
     reason = "Grafana's types are not installed: pip install grafana_foundation_sdk"

@@ -33,6 +33,8 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
 from tests.reachability.realdns import RealDns, RealServer, free_port, program, until
 
+pytestmark = pytest.mark.outside
+
 GATEWAY = "203.0.113.10"
 MANY = tuple(f"198.51.100.{number}" for number in range(1, 91))
 TLD, ONE, TWO, NEAR, INSIDE = (f"192.0.2.{number}" for number in (1, 2, 3, 250, 251))

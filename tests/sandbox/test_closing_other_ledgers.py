@@ -37,6 +37,7 @@ async def deploy(wanted: Network, kubeconfig: Path, *, close: bool = False) -> s
     return {result.code for result in results if result.category == "exposure" and result.status == "warning"}
 
 
+@pytest.mark.repeated
 async def test_closed_corda_keeps_its_stores_and_admits_notaries(tmp_path: Path) -> None:
     founder, member = {"notaries": 1, "nodes": 0}, {"notaries": 1, "nodes": 0}
     async with serve([ClusterSpec("east")], speed=20, state_dir=tmp_path, domains=["east.example.test"]) as running:

@@ -33,6 +33,7 @@ from bevel_tui.sandbox.faults.machine_faults import MACHINE_SCRIPTS
 from bevel_tui.sandbox.faults.namespace_faults import SPACES
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.fault import Fault
+from tests.marks import repeat_except, repeated
 from tests.virtual import play
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
@@ -357,7 +358,7 @@ async def mend(healers: dict[str, Callable[[], Awaitable[None]]], clients: dict[
 # ---------------------------------------------------------------- the plays
 
 
-@pytest.mark.parametrize("group", range(len(GROUPS)))
+@pytest.mark.parametrize("group", repeat_except(range(len(GROUPS)), 0))
 def test_faults_of_objects(tmp_path: Path, group: int) -> None:
     play(play_objects(tmp_path, GROUPS[group]))
 
@@ -439,7 +440,11 @@ def has_ready_services(cluster: ClusterSnapshot) -> bool:
 
 @pytest.mark.parametrize(
     ("fault", "code"),
-    [("record-missing", "DNS-RECORD"), ("record-wrong", "DNS-WRONG"), ("external-dns-missing", "DNS-NOEXT")],
+    [
+        ("record-missing", "DNS-RECORD"),
+        repeated("record-wrong", "DNS-WRONG"),
+        repeated("external-dns-missing", "DNS-NOEXT"),
+    ],
 )
 async def test_faults_of_names(tmp_path: Path, fault: str, code: str) -> None:
     """A deployment stops at its gate of names; whoever looks then is told the record, once for the domain."""

@@ -19,6 +19,8 @@ from bevel_tui.sandbox.ledger_certificates import create_authority, make_subject
 from bevel_tui.sandbox.ledgers.corda.services import CACHE_SECONDS, Zones, key_store, root_in
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
+pytestmark = pytest.mark.repeated
+
 ONE, TWO = "corda-one-cluster", "corda-two-clusters"
 ENTERPRISE, ENTERPRISE_TWO = "corda-enterprise-one-cluster", "corda-enterprise-two-clusters"
 MAIN, EAST, WEST = "main", "east", "west"

@@ -7,10 +7,13 @@ import json
 from pathlib import Path
 from typing import Any
 
+import pytest
 from cryptography import x509
 
 from bevel_tui.sandbox.ledger_certificates import ATTRIBUTES
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+
+pytestmark = pytest.mark.repeated
 
 NS, CARRIER = "supplychain-net", "carrier-net"
 EAST, WEST = "east", "west"

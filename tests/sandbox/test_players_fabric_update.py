@@ -32,6 +32,7 @@ def with_broker(network: Network) -> Network:
     return network.model_copy(update={"organizations": (*network.organizations, broker), "platform": platform})
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("preset", ["fabric-two-two", "fabric-one-cluster"])
 async def test_signed_by_two_of_two(preset: str, rehearse: Any, fault: Any, rerun: Any) -> None:
     async with rehearse(preset) as run:

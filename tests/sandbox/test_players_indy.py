@@ -11,6 +11,8 @@ import pytest
 from bevel_tui.sandbox.ledgers.indy.programs import Pools, ledger_id, parse_transactions
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
+pytestmark = pytest.mark.repeated
+
 EAST, WEST = "east", "west"
 FOUNDER, OTHER = "authority-ns", "university-ns"
 ENDORSER = f"{EAST}/{FOUNDER}/university-endorser-id"

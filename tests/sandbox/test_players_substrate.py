@@ -18,6 +18,8 @@ from bevel_tui.sandbox.ledgers.substrate.programs import is_peer_id, peer_id, pu
 from bevel_tui.sandbox.workloads.fake_probe_pod import simulate
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
+pytestmark = pytest.mark.repeated
+
 PRESET = "substrate-one-cluster"
 EAST, OEM, TIER = "east", "oem-subs", "tierone-subs"
 NODE = "oem-validator-2-node-substrate-node-0"

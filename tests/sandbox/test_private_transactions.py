@@ -55,6 +55,7 @@ async def test_a_private_besu_transaction_reaches_only_its_recipient(
         assert "private" not in (await check(run))[None].summary
 
 
+@pytest.mark.repeated
 async def test_managers_that_do_not_know_each_other_are_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "a-token")
     async with rehearsal(tmp_path, preset(tmp_path, "quorum"), speed=SPEED) as run:

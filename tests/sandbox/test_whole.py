@@ -16,6 +16,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.records.steps import ObjectRef
+from tests.marks import repeat_except
 from tests.sandbox.conftest import Rehearsal, rehearsal
 from tests.sandbox.test_ledger_transactions import check
 from tests.virtual import play
@@ -23,6 +24,15 @@ from tests.virtual import play
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 
 PRESETS = sorted(path.stem for path in (Path(__file__).parents[2] / "presets").glob("*.yaml"))
+ALWAYS_DEPLOYED = (
+    "besu-haproxy",
+    "corda-two-clusters",
+    "fabric-chaincode",
+    "fabric-two-clusters",
+    "indy-two-clusters",
+    "quorum-two-clusters",
+    "substrate-two-clusters",
+)
 #: seconds between two looks while something happens, and afterwards; how long it is looked on afterwards
 BUSY, QUIET, AFTER = 0.5, 10.0, 240.0
 #: what `bevel-tui check` says in its line about the whole ledger
@@ -40,7 +50,7 @@ LEDGERS = {
 }
 
 
-@pytest.mark.parametrize("preset", PRESETS)
+@pytest.mark.parametrize("preset", repeat_except(PRESETS, *ALWAYS_DEPLOYED))
 def test_presets(tmp_path: Path, preset: str) -> None:
     play(_preset(tmp_path, preset))
 

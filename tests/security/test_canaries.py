@@ -25,6 +25,7 @@ import yaml
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.labels import is_ours
+from tests.marks import repeat_except
 
 pytestmark = [
     pytest.mark.sandbox,
@@ -151,7 +152,7 @@ COMMANDS = {
 
 
 @pytest.mark.timeout(400)
-@pytest.mark.parametrize("preset", sorted(COMMANDS))
+@pytest.mark.parametrize("preset", repeat_except(sorted(COMMANDS), "besu-two-clusters"))
 def test_no_secret_is_found_anywhere(preset: str, tmp_path: Path) -> None:
     (tmp_path / "password").write_text(REGISTRY + "\n")
     (tmp_path / "vault").write_text(VAULT + "\n")

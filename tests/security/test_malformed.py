@@ -11,6 +11,7 @@ import copy
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 from hypothesis import HealthCheck, Phase, given, seed, settings
 from hypothesis import strategies as st
@@ -90,6 +91,7 @@ def clear(error: BevelError) -> None:
     assert "Traceback" not in error.message
 
 
+@pytest.mark.repeated
 @seed(SEED)
 @examples(PRESET_EXAMPLES)
 @given(spoiled(PRESETS))

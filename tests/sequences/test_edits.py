@@ -7,7 +7,7 @@ from tests.sequences.assertions import assert_unbroken
 from tests.sequences.changes import CHANGES
 from tests.sequences.player import play_sequences
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(3600)]
 
 
 @pytest.mark.parametrize("platform", CHANGES)

@@ -95,6 +95,7 @@ async def test_records_stay_until_the_last_organization_leaves(operator: Operato
     assert not list_names(operator, "east", "ConfigMap", "bevel-tui")
 
 
+@pytest.mark.repeated
 @told("besu", 1)
 async def test_a_backup_of_another_ledger_is_refused(operator: Operator) -> None:
     await succeed(operator)
@@ -156,6 +157,7 @@ async def test_clusters_are_known_by_identity_and_records_follow_them(operator: 
     await refuse(operator, "bevel-tui restore")
 
 
+@pytest.mark.repeated
 @told("besu", 2)
 async def test_a_gateway_stays_for_the_routes_of_others(operator: Operator) -> None:
     await succeed(operator)
@@ -177,6 +179,7 @@ def keep_founder(document: dict[str, Any], network: str, founder: str) -> dict[s
     return {**document, "name": network, "organizations": [{**document["organizations"][0], "name": founder}]}
 
 
+@pytest.mark.repeated
 @told("besu", 1)
 async def test_kept_records_survive_rollbacks_and_other_networks(operator: Operator) -> None:
     own, other = keep_founder(operator.preset, "trade", "alpha"), keep_founder(operator.preset, "test", "delta")
@@ -211,6 +214,7 @@ async def test_kept_records_survive_rollbacks_and_other_networks(operator: Opera
     assert any("secrets east/alpha-bes/" in loss for loss in operator.audit.losses), "the audit notices such a loss"
 
 
+@pytest.mark.repeated
 @told("besu", 1)
 async def test_an_address_in_a_kept_ledger_outlives_other_networks(operator: Operator) -> None:
     exposed = {**operator.preset, "gateway": {"type": "ambassador"}}
@@ -249,6 +253,7 @@ async def test_lost_keys_are_noticed_without_releases_or_records(operator: Opera
     await refuse(operator, "beta: its releases and keys are missing")
 
 
+@pytest.mark.repeated
 @told("besu", 2)
 async def test_a_restored_cluster_keeps_its_name(operator: Operator) -> None:
     own = {**keep_founder(operator.preset, "trade", "alpha"), "gateway": {"type": "none"}}

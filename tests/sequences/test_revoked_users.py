@@ -95,6 +95,7 @@ async def test_revocations_outlast_an_older_backup_and_reach_new_channels(operat
     assert "Warning" not in await succeed(operator, DIFF)
 
 
+@pytest.mark.repeated
 @told("fabric", 1)
 async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Operator) -> None:
     async with await KubeClient.connect("east") as client:

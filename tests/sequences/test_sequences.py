@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from tests.marks import repeat_except
 from tests.sequences.assertions import assert_unbroken
 from tests.sequences.player import RECOVER, play_sequences, steps_of
 
@@ -46,7 +47,10 @@ SEQUENCES = [
 SEEDS = {"besu": range(4), "fabric": range(1)}
 
 
-@pytest.mark.parametrize(("platform", "clusters"), sorted({sequence[:2] for sequence in SEQUENCES}))
+@pytest.mark.parametrize(
+    ("platform", "clusters"),
+    repeat_except(sorted({sequence[:2] for sequence in SEQUENCES}), ("besu", 1), ("fabric", 1)),
+)
 def test_the_chosen_sequences_end_well(platform: str, clusters: int) -> None:
     chosen = [(*steps.split(","), RECOVER) for *network, steps in SEQUENCES if network == [platform, clusters]]
     assert_unbroken(play_sequences(platform, clusters, chosen))

@@ -62,6 +62,7 @@ async def test_stopped_network_is_resumed_and_purged_without_a_file(operator: Op
     assert "alpha-bes" not in list_names(operator, "east", "Namespace")
 
 
+@pytest.mark.repeated
 @told("besu", 1)
 async def test_replaced_token_does_not_return_with_a_restore(operator: Operator) -> None:
     def read_token() -> dict[str, str]:

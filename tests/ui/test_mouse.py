@@ -6,6 +6,7 @@ import pytest
 
 from bevel_tui.network import load
 from bevel_tui.ui.wizard.session import Hooks
+from tests.marks import repeated
 from tests.ui.snapshot import picture, running, settle
 from tests.ui.test_wizard import here, ready_now
 from tests.ui.wizard import Deployed, ready, wizard
@@ -22,7 +23,9 @@ async def click(pilot, text, *, shift=1):
     await ready_now(pilot)
 
 
-@pytest.mark.parametrize(("size", "next_step"), [((80, 24), "^n"), ((140, 40), " ›")], ids=["footer", "buttons"])
+@pytest.mark.parametrize(
+    ("size", "next_step"), [repeated((80, 24), "^n"), ((140, 40), " ›")], ids=["footer", "buttons"]
+)
 async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, tmp_path):
     deployed = Deployed()
     app, setup = wizard(monkeypatch, tmp_path, map(ready, ("oslo", "lima", "rome")), hooks=Hooks(deploy=deployed))

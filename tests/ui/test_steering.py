@@ -156,6 +156,7 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
             assert int(json.loads((await curl.communicate())[0])["result"], 16) >= 0
 
 
+@pytest.mark.repeated
 async def test_cancelling_keeps_or_removes_the_objects_of_the_run(tmp_path: Path) -> None:
     validator = "east/alpha-bes/validator-1"
     async with serve([ClusterSpec("bevel-east")], speed=SPEED, state_dir=tmp_path) as clusters, person() as ann:

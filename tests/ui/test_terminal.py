@@ -115,6 +115,7 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
     assert_runs_deployed(tmp_path, "besu-network.yaml")
 
 
+@pytest.mark.repeated
 def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
     with pseudo(tmp_path, "setup", "--plain", "--speed", SPEED, "-o", "plain.yaml", TERM="dumb") as person:
         person.wait("What do you want to do?", "1. New network in simulated", "Number [1]:")
@@ -238,6 +239,7 @@ def test_in_a_browser_behind_textual_serve(tmp_path: Path) -> None:
         assert visitor.closed() == 0
 
 
+@pytest.mark.repeated
 def test_a_deployment_in_a_browser_ends_with_its_visitor(tmp_path: Path) -> None:
     """The live panels, and that a closed tab leaves no simulated cluster behind and a run that has a last word."""
     with Browser(tmp_path, "--preset", "besu-two-clusters", "--sandbox", "--speed", SPEED, "-o", "screen") as visitor:

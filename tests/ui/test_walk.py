@@ -67,6 +67,7 @@ class Operator(Person):
         await self.sees(*words)  # a wide screen has the details only for the selected network
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize("size", [(80, 24), (140, 45)], ids=["80x24", "140x45"])
 async def test_a_fabric_network_lives_and_ends_on_the_screens(
     size, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -211,6 +212,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             assert (await ann.waits_for_run(1)).deployment.options.close
 
 
+@pytest.mark.repeated
 async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     network = api.load(str(Path(__file__).parents[1] / "faults" / "small.yaml"))

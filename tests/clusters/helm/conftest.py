@@ -15,6 +15,7 @@ from bevel_tui.clusters.helm.cli_driver import HelmCli
 from bevel_tui.clusters.helm.driver import HelmDriver
 from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
 from bevel_tui.clusters.kube.client import KubeClient
+from tests.marks import repeated
 from tests.tools import binaries
 
 _numbers = itertools.count()
@@ -49,7 +50,7 @@ def sandbox_kubeconfig(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pat
         process.communicate(timeout=60)
 
 
-@pytest.fixture(params=["helm4", "helm3", "sdk"])
+@pytest.fixture(params=["helm4", repeated("helm3"), "sdk"])
 async def driver(request: pytest.FixtureRequest) -> HelmDriver:
     """Each driver in turn."""
     if request.param == "sdk":

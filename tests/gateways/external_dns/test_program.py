@@ -37,7 +37,7 @@ from tests.reachability.realdns import RealDns, RealServer
 from tests.sandbox.conftest import running
 from tests.tools import binaries
 
-pytestmark = pytest.mark.sandbox
+pytestmark = [pytest.mark.outside, pytest.mark.sandbox]
 
 ZONE = "example.test"
 TEXT = """$TTL 60

@@ -20,6 +20,7 @@ from tests.operations.adopt.operating import Operator, changed, versions
 from tests.sandbox.conftest import running as clusters
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:

@@ -61,6 +61,7 @@ async def test_one_cluster_is_described_and_left_as_it_is(tmp_path: Path) -> Non
         }
 
 
+@pytest.mark.repeated
 async def test_a_new_organization_introduces_transaction_managers_without_peers(tmp_path: Path) -> None:
     """The README's values name no peers for Tessera."""
     async with person(tmp_path, "east") as somebody:
@@ -76,6 +77,7 @@ async def test_a_new_organization_introduces_transaction_managers_without_peers(
         assert await operator.check() == []
 
 
+@pytest.mark.repeated
 async def test_two_clusters_are_one_network_that_grows(tmp_path: Path) -> None:
     async with person(tmp_path, "east", "west") as somebody:
         await besu.two_clusters(somebody)
@@ -130,6 +132,7 @@ async def test_releases_of_flux_stay_with_flux(tmp_path: Path) -> None:
         assert re.search(r"image\.besu\.tag.*23\.10\.2.*24\.1\.0.*Git", change.cause)
 
 
+@pytest.mark.repeated
 async def test_new_nodes_use_the_vault_paths_of_their_organization(tmp_path: Path) -> None:
     """README, "With Ambassador proxy and Vault"; no token is needed for what runs."""
     vault = {

@@ -29,6 +29,7 @@ async def test_network_is_left_as_it_is(tmp_path: Path) -> None:
         await _grow(operator, "east", "init", "node-broker-1")
 
 
+@pytest.mark.repeated
 async def test_two_clusters_with_vault_get_routes_and_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "t")
     async with person(tmp_path, "east", "west") as somebody:
@@ -46,6 +47,7 @@ async def test_two_clusters_with_vault_get_routes_and_grow(tmp_path: Path, monke
         await _grow(operator, "west", "init", "node-broker-1", "node-broker-1-p2p")
 
 
+@pytest.mark.repeated
 async def test_enterprise_nodes_in_two_clusters_keep_port_443(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "t")
     async with person(tmp_path, "east", "west") as somebody:
@@ -60,6 +62,7 @@ async def test_enterprise_nodes_in_two_clusters_keep_port_443(tmp_path: Path, mo
         await _grow(operator, "west", "init", "node-broker-1", "node-broker-1-p2p")
 
 
+@pytest.mark.repeated
 async def test_enterprise_network_grows(tmp_path: Path) -> None:
     async with person(tmp_path, "east") as somebody:
         await corda_enterprise.one_cluster(somebody)

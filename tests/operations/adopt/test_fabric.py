@@ -19,6 +19,7 @@ from tests.operations.adopt.operating import Operator, changed, versions
 USERS = [{"name": "user1", "attributes": {"hf.Revoker": "true"}}]
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_fabric_22_is_left_as_it_is(tmp_path: Path) -> None:

@@ -37,6 +37,7 @@ async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
         assert await operator.diff() == []
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_vault_and_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

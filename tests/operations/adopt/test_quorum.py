@@ -14,6 +14,7 @@ from tests.operations.adopt.operating import Operator
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
 
+@pytest.mark.repeated
 async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
     async with person(tmp_path, "east") as somebody:
         await quorum.one_cluster(somebody)
@@ -34,6 +35,7 @@ async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
         assert await operator.diff() == []
 
 
+@pytest.mark.repeated
 async def test_tessera_and_vault_in_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async with person(tmp_path, "east", "west") as somebody:
         await quorum.two_clusters(somebody)

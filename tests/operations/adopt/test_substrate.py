@@ -12,6 +12,7 @@ from tests.operations.adopt.installing import person
 from tests.operations.adopt.operating import Operator
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_network_keeps_its_names_and_gets_an_ipfs_node(tmp_path: Path) -> None:

@@ -54,6 +54,7 @@ def saved(folder: Path) -> dict[str, set[str]]:
     return {name: {obj["metadata"]["name"] for obj in one.objects} for name, one in backups.items()}
 
 
+@pytest.mark.repeated
 async def test_a_second_backup_with_fewer_keys_keeps_the_first_and_says_so(
     running: RunningSandbox, tmp_path: Path
 ) -> None:
@@ -76,6 +77,7 @@ async def test_a_second_backup_with_fewer_keys_keeps_the_first_and_says_so(
         assert restored is not None and key is not None and restored["data"] == key["data"]
 
 
+@pytest.mark.repeated
 async def test_a_lost_organization_comes_back_into_a_changed_network(running: RunningSandbox, tmp_path: Path) -> None:
     """Meanwhile, its backup is missing, and the records of the network are newer than its last one."""
     await backup(running, tmp_path / "old")

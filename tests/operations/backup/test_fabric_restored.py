@@ -79,6 +79,7 @@ def texts(events: Iterable[AnyEvent]) -> str:
     return " ".join(event.text for event in events if isinstance(event, Notice))
 
 
+@pytest.mark.repeated
 async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_path: Path) -> None:
     wanted = network((3, 1))
     specs = [ClusterSpec(cluster.context) for cluster in wanted.clusters]
@@ -116,6 +117,7 @@ async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_p
         assert "bevel-tui restore FILE" in str(refused.remedy)
 
 
+@pytest.mark.repeated
 async def test_orderer_returns_with_an_older_copy_of_its_volume(tmp_path):
     wanted = network((3, 1))
     specs, domains = [ClusterSpec(c.context) for c in wanted.clusters], [c.domain for c in wanted.clusters]

@@ -18,6 +18,7 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.marks import repeat_except
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -39,7 +40,7 @@ def kept(backup: Backup) -> dict[tuple[str, str], Any]:
     }
 
 
-@pytest.mark.parametrize("platform", PLATFORMS)
+@pytest.mark.parametrize("platform", repeat_except(PLATFORMS, "fabric"))
 async def test_an_emptied_cluster_comes_back_with_its_keys(platform: str, tmp_path: Path) -> None:
     network = api.load(f"{platform}-two-clusters")
     lost = network.clusters[1]

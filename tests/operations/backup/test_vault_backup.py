@@ -25,6 +25,8 @@ from tests.network.documents import FABRIC, change, network
 from tests.reachability.realdns import free_port
 from tests.vault_program import INSTALL, VAULT
 
+pytestmark = pytest.mark.outside
+
 TOKEN = "test-token"
 KEYS = {"ca": {"cert": "PEM", "key": "PEM"}, "users/admin-msp": {"keystore": "PEM"}}
 

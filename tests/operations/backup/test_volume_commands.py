@@ -11,6 +11,8 @@ import pytest
 
 from bevel_tui.operations.backup.volume_pod import FILL
 
+pytestmark = pytest.mark.outside
+
 
 @pytest.fixture(params=["gnu", "busybox"])
 def tools(request: pytest.FixtureRequest, tmp_path: Path) -> dict[str, str]:

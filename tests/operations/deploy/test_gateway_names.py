@@ -114,6 +114,7 @@ async def run(events: Any) -> list[Any]:
     return [event async for event in events]
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("name", ["besu-two-clusters", "fabric-two-clusters"])

@@ -20,6 +20,7 @@ from bevel_tui.plan.decide.repair_table import TABLE, find_situation, hooks_of
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import CheckStep, ReleaseStep
+from tests.marks import repeat_except
 from tests.operations.deploy.recorded import Moment, PresetWorld, Recording, planned, references, started, virtual
 
 PRESETS = sorted(path.stem for path in (Path(__file__).parents[3] / "presets").glob("*.yaml"))
@@ -133,7 +134,7 @@ def _nothing_twice(
     assert asked <= ({"unchanged"} if was_closed else {"ok"}), (where, asked)
 
 
-@pytest.mark.parametrize("preset", PRESETS)
+@pytest.mark.parametrize("preset", repeat_except(PRESETS, "besu-two-clusters"))
 def test_next_run_completes_after_a_kill_at_any_event(preset: str, monkeypatch: pytest.MonkeyPatch) -> None:
     network = load(preset)
     for name in references(network):

@@ -14,6 +14,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.marks import repeated
 from tests.network.documents import BESU, FABRIC, change, network
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
@@ -43,7 +44,9 @@ async def scale(access, ref, replicas):
     ("document", "own_id", "foreign_set"),
     [
         (SHARED_BESU, "east/supplychain-bes/validator-1", ("besu-node-validator-carrier-1", "carrier-bes")),
-        (SHARED_FABRIC, "east/supplychain-net/orderer1", ("fabric-orderernode-orderer-carrier-1", "carrier-net")),
+        repeated(
+            SHARED_FABRIC, "east/supplychain-net/orderer1", ("fabric-orderernode-orderer-carrier-1", "carrier-net")
+        ),
     ],
     ids=["besu", "fabric"],
 )

@@ -38,6 +38,7 @@ def make_fabric(orderers: int, **pods: Any) -> Network:
     return make_network(gateway={"type": "none"}, organizations=organizations, platform=platform, pods=pods)
 
 
+@pytest.mark.repeated
 async def test_new_settings_repeat_only_unfinished_jobs(tmp_path: Path) -> None:
     async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path) as running:
         await deploy(make_fabric(1), running.kubeconfig)

@@ -22,6 +22,7 @@ from bevel_tui.plan.running.node_roles import find_consensus_container
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.marks import repeat_except
 from tests.operations.deploy.raft_logs import log_leadership
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -73,7 +74,7 @@ async def deploy(network: Network, kubeconfig: Path) -> None:
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
-@pytest.mark.parametrize("preset", UPGRADES)
+@pytest.mark.parametrize("preset", repeat_except(UPGRADES, "besu-one-cluster"))
 async def test_one_consensus_node_is_replaced_at_a_time(preset: str, tmp_path: Path) -> None:
     text = Path(f"presets/{preset}.yaml").read_text()
     before, after = (parse(text.replace("platform:\n", begins, 1), source=preset) for begins in UPGRADES[preset])
@@ -101,6 +102,7 @@ async def test_one_consensus_node_is_replaced_at_a_time(preset: str, tmp_path: P
         ]
 
 
+@pytest.mark.repeated
 async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch):
     asked_namespaces, asked_times = [], []
 

@@ -29,6 +29,7 @@ from bevel_tui.operations.export.releases import FILL_IN, ExportPlan, MissingVal
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
 from bevel_tui.records.steps import KeysStep, ReleaseStep, SecretValue
+from tests.marks import repeated
 
 SCHEMAS = {
     path.stem: jsonschema.Draft202012Validator(json.loads(path.read_text()))
@@ -54,6 +55,11 @@ def secretive(name: str) -> Network:
 NETWORKS = dict.fromkeys(shipped.names(), load) | {f"{n}+secrets": secretive for n in shipped.names() if "two" in n}
 
 
+def mark_variants(cases):
+    """Always run each ledger's preset with two clusters. The other presets repeat it."""
+    return [case if case.removesuffix("+secrets").endswith("-two-clusters") else repeated(case) for case in cases]
+
+
 def network_of(case: str) -> Network:
     return NETWORKS[case](case.removesuffix("+secrets"))
 
@@ -65,7 +71,7 @@ def objects(files: dict[str, str]) -> Iterator[tuple[str, dict[str, Any]]]:
                 yield path, document
 
 
-@pytest.mark.parametrize("case", NETWORKS)
+@pytest.mark.parametrize("case", mark_variants(NETWORKS))
 @pytest.mark.parametrize("engine", ["flux", "argocd"])
 def test_valid_by_the_engines_own_schemas(engine: str, case: str) -> None:
     network = network_of(case)
@@ -104,7 +110,7 @@ def test_a_schema_finds_a_wrong_field() -> None:
     assert list(SCHEMAS["HelmRelease"].iter_errors(release))
 
 
-@pytest.mark.parametrize("case", NETWORKS)
+@pytest.mark.parametrize("case", mark_variants(NETWORKS))
 @pytest.mark.parametrize("engine", ENGINES)
 def test_every_release_once_and_no_secret(engine: str, case: str) -> None:
     network = network_of(case)
@@ -131,7 +137,7 @@ def present(tree: Any, gap: MissingValue) -> bool:
     return tree not in (FILL_IN, "")
 
 
-@pytest.mark.parametrize("name", shipped.names())
+@pytest.mark.parametrize("name", mark_variants(shipped.names()))
 def test_order(name: str) -> None:
     """Flux: dependsOn within clusters; Argo CD: waves that rise; helmfile: needs over all clusters."""
     network = load(name)
@@ -189,7 +195,7 @@ def scripts_that_work(work: ExportPlan, ready: set[str]) -> set[str]:
 
 
 @pytest.mark.parametrize("store", [None, "store"])
-@pytest.mark.parametrize("name", shipped.names())
+@pytest.mark.parametrize("name", mark_variants(shipped.names()))
 def test_flux_installs_nothing_before_what_it_needs(name: str, store: str | None) -> None:
     """Every cluster's Flux installs at once all that dependsOn and suspend let it; a person follows the README."""
     network = load(name)
@@ -219,7 +225,7 @@ def test_flux_installs_nothing_before_what_it_needs(name: str, store: str | None
         ready |= now
 
 
-@pytest.mark.parametrize("name", shipped.names())
+@pytest.mark.parametrize("name", mark_variants(shipped.names()))
 def test_argocd_installs_nothing_before_what_it_needs(name: str) -> None:
     """Waves one after the other, all of a wave at once; what does not sync by itself is synced as the README says."""
     network = load(name)
@@ -293,7 +299,7 @@ def filled(value: Any) -> Any:
     return [filled(item) for item in value] if isinstance(value, list | tuple) else value
 
 
-@pytest.mark.parametrize("case", [case for case in NETWORKS if case.endswith("+secrets")])
+@pytest.mark.parametrize("case", mark_variants(case for case in NETWORKS if case.endswith("+secrets")))
 def test_flux_gives_charts_secret_values_as_they_are(case: str) -> None:
     """Commas, braces and backslashes are no syntax, digits stay text, and lists are whole."""
     network = network_of(case)

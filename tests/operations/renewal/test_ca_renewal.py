@@ -103,6 +103,7 @@ async def test_channels_hold_the_new_ca_before_any_node_restarts(running: Runnin
         assert ledgers(running).channels["trade"].authorities[f"{organization}MSP"] == shown
 
 
+@pytest.mark.repeated
 async def test_a_continued_renewal_leaves_the_new_ca_and_the_next_one_lasts_as_long(running: RunningSandbox) -> None:
     stream = api.renew(NETWORK, 90 * DAY, authorities=True, kubeconfig=str(running.kubeconfig))
     async with contextlib.aclosing(stream) as told:

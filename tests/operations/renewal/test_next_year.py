@@ -21,6 +21,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.marks import repeated
 
 pytestmark = pytest.mark.sandbox
 DAY = 86400.0
@@ -71,7 +72,9 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize(("wanted", "age"), CASES.values(), ids=CASES)
+@pytest.mark.parametrize(
+    ("wanted", "age"), [case if name == "fabric" else repeated(*case) for name, case in CASES.items()], ids=CASES
+)
 async def test_one_command_brings_certificates_to_next_year(
     wanted: dict[str, Any], age: float, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -80,6 +80,7 @@ async def change(network: Network, running: RunningSandbox, data: Mapping[str, b
         await client.patch(ObjectRef("v1", "Secret", f"{first.name}-certs", namespace_of(network, first)), body)
 
 
+@pytest.mark.repeated
 async def test_the_database_restarts_before_its_services(tmp_path: Path) -> None:
     network = api.load("corda-two-clusters")
     async with deployed(network, tmp_path, age=364) as running:
@@ -113,6 +114,7 @@ async def test_the_database_restarts_before_its_services(tmp_path: Path) -> None
         assert left.state == "left" and "the ledger stops working on that date" in left.text
 
 
+@pytest.mark.repeated
 async def test_only_tessera_restarts_and_gets_a_new_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "root")
     network = Network.model_validate(ethereum("quorum"))
@@ -131,6 +133,7 @@ def subject(data: Mapping[str, bytes]) -> str:
     return x509.load_pem_x509_certificate(data["tls.crt"]).subject.rfc4514_string()
 
 
+@pytest.mark.repeated
 async def test_corda_nodes_get_the_copies_and_restart_after_the_services(tmp_path: Path) -> None:
     network = api.load("corda-two-clusters")
     async with deployed(network, tmp_path, age=1023) as running:

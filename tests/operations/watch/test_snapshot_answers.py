@@ -92,6 +92,7 @@ async def restart_one_of_two_stopped_nodes(tmp_path):
         assert "no pod behind Service" in skipped.evidence[0]
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.timeout(200)
 def test_a_failed_check_expires_after_its_pod_becomes_ready(tmp_path):

@@ -63,6 +63,7 @@ async def ask_height(door: str, certificate: Path, token: str) -> int:
         return answer.status
 
 
+@pytest.mark.repeated
 def test_an_open_network_is_closed_and_then_narrowed(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:  # noqa: F811
     operator = Operator(bevel, kubeconfig, tmp_path, preset("besu-two-clusters"))
     founder, carrier = operator.document["organizations"]

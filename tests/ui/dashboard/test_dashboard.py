@@ -173,6 +173,7 @@ async def test_a_click_on_a_tab_shows_it() -> None:
         assert pilot.app.screen.query_one(ContentSwitcher).current == "timeline"
 
 
+@pytest.mark.repeated
 async def test_every_screen_can_be_read_in_every_theme() -> None:
     played = Played(healthy())
     async with dashboard(played) as (pilot, source):
