@@ -69,6 +69,7 @@ class Stage:
         return {
             **places,
             "HOME": str(self.home),
+            "BEVEL_TUI_TEST_CACHE": os.environ["BEVEL_TUI_TEST_CACHE"],  # programs that are built already
             "KUBECONFIG": str(self.kubeconfig),
             "KUBECACHEDIR": str(self.home / ".cache" / "kube"),  # a reader's kubectl and helm: theirs, not ours
             "PATH": os.pathsep.join(path),
