@@ -1,5 +1,4 @@
-"""Connections to clusters, and what bevel-tui reads and stores there.
+"""Connect to clusters, and read and store bevel-tui's data in them.
 
-Deployments, backups, renewals and watches all need this, and none of them needs another's steps. So this package knows no
-step of any of them.
+This package is shared by deployments, backups, renewals and watches, so it must not depend on the steps of any of them.
 """

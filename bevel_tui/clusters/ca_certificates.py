@@ -1,4 +1,4 @@
-"""The CA certificates with which the endpoints of a network are verified, and the tokens that they require."""
+"""Read the CA certificates and bearer tokens that are needed to connect to a network's endpoints."""
 
 from __future__ import annotations
 
@@ -13,12 +13,15 @@ from bevel_tui.tasks import gather_all
 
 
 async def read_ca_certificates(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -> dict[str, str]:
-    """CA certificates (PEM) by endpoint, from the objects that the endpoints name. Missing ones are left out."""
+    """Return each endpoint's CA certificate (PEM), keyed by endpoint ID. Certificates that cannot be read are omitted."""
     return await _read_entries(access, {e.id: e.trust for e in endpoints if e.trust is not None})
 
 
 async def read_tokens(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -> dict[str, str]:
-    """Bearer tokens by endpoint. Missing ones are left out, and so are those that do not fit into an HTTP header."""
+    """Return each endpoint's bearer token, keyed by endpoint ID.
+
+    Tokens that are missing or are not valid in an HTTP header are omitted.
+    """
     tokens = await _read_entries(access, {e.id: e.token for e in endpoints if e.token is not None})
     return {name: token.strip() for name, token in tokens.items() if token.strip().isprintable()}
 

@@ -1,8 +1,8 @@
-"""Values that only the cluster knows. They are filled in just before Helm gets the values.
+"""Fill in the Helm values that have to be read from the cluster, just before the values are passed to Helm.
 
-Bevel's charts create one StorageClass per release and know the provisioner of four clouds only. On other clusters, the
-provisioner of the default StorageClass is used. Vault needs the address of the API server. Indy writes the addresses of
-all gateways into its genesis.
+Bevel's charts create one StorageClass per release, but have provisioners for only four clouds. On other clusters, the
+provisioner of the default StorageClass is used. In addition, Vault needs the address of the API server, and Indy writes
+the addresses of all gateways into its genesis.
 """
 
 from __future__ import annotations
@@ -19,16 +19,16 @@ from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, find_pl
 from bevel_tui.records.trees import map_leaves
 
 ADDRESSES = frozenset({"gateway-address", "node-address"})
-#: returns the address that a fact refers to, in any cluster
+#: looks up the address that a `ClusterFact` refers to, which may be in another cluster
 AddressOf = Callable[[ClusterFact], Awaitable[str]]
 
 
 async def fill_cluster_values(tree: object, client: ClusterClient, address_of: AddressOf | None = None) -> Any:
-    """Return a copy of a tree of values with every `ClusterFact` replaced.
+    """Return a copy of the values with every `ClusterFact` placeholder filled in.
 
-    Raises BevelError(STEP_FAILED) if the StorageClass or an address is missing, and ApiError.
+    Raise BevelError(STEP_FAILED) if the StorageClass or an address is missing, and ApiError if a request fails.
     """
-    # in the order of the tree, without duplicates: the order decides which of several errors is reported
+    # Remove duplicates but preserve the order, which determines which of several errors is reported.
     facts = dict.fromkeys(find_placeholders(tree, ClusterFact))
     addresses = {fact: await address_of(fact) for fact in facts if fact.what in ADDRESSES and address_of is not None}
     class_names = [fact.storage_class for fact in facts if fact.what in ("provisioner", "parameters")]
@@ -55,7 +55,7 @@ async def _read_storage_class(client: ClusterClient, name: str | None) -> KubeOb
         if storage_class is None:
             raise BevelError(
                 Code.STEP_FAILED,
-                f"the cluster has no StorageClass {name}, which the preset uses",
+                f"the preset uses StorageClass {name}, which does not exist in the cluster",
                 remedy="Create the StorageClass, or specify a different one in the preset (clusters, storage.class).",
             )
         return KubeObject(storage_class)
@@ -63,7 +63,7 @@ async def _read_storage_class(client: ClusterClient, name: str | None) -> KubeOb
     if default_class is None:
         raise BevelError(
             Code.STEP_FAILED,
-            "the cluster has no default StorageClass, and Bevel has no provisioner for its provider",
+            "the cluster has no default StorageClass, and Bevel has no provisioner for this provider",
             remedy="Set a StorageClass in the preset (clusters, storage.class or storage.provisioner), or mark one as the "
             "default.",
         )
@@ -71,6 +71,9 @@ async def _read_storage_class(client: ClusterClient, name: str | None) -> KubeOb
 
 
 async def fill_object_values(tree: object, client: ClusterClient) -> Any:
-    """Return a copy of a tree of values with every `ObjectValue` replaced. Raises BevelError(STEP_FAILED) and ApiError."""
+    """Return a copy of the values with every `ObjectValue` placeholder filled in.
+
+    May raise BevelError(STEP_FAILED) or ApiError.
+    """
     refs = dict.fromkeys(value.ref for value in find_placeholders(tree, ObjectValue))
     return put_object_values(tree, {ref: await client.get(ref) for ref in refs}.get)

@@ -1,4 +1,4 @@
-"""Connections to all clusters of a Network, opened before any change. A cluster that cannot be used ends the run."""
+"""Connect to all clusters of a network before making any change, so that an unusable cluster stops the run early."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMA
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_outcomes
 
-#: opens a context of a kubeconfig; None: the default files
+#: connects to a context, given its name and a kubeconfig path (None for the default files)
 Connect = Callable[[str, str | None], Awaitable[ClusterClient]]
 
 SANDBOX_DESCRIPTION = ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE)
@@ -30,7 +30,7 @@ LOG_IN_AGAIN = "Log in again, then run the same command again."
 
 
 async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
-    """Connect to a context. During an observation, all callers share one client and its cache. Raises BevelError."""
+    """Connect to a context, or raise BevelError. During an observation, all callers share one client and its cache."""
     shared = get_shared_connections()
     if shared is None:
         return await GuardedClient.connect(context, kubeconfig)
@@ -42,7 +42,7 @@ async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
         if shared.clients.setdefault(key, client) is client:
             client.start_cache()
             return client
-        await client.close()  # a concurrent caller was faster
+        await client.close()  # a concurrent caller connected first
         return await connect_client(context, kubeconfig)
     client = shared.clients[key]
     client.add_user()
@@ -53,10 +53,10 @@ async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
 async def connect_all(
     network: Network, names: Iterable[str], kubeconfig: str | None, open_cluster: Connect = connect_client
 ) -> dict[str, ConnectedCluster]:
-    """Connect to the named clusters of the Network in parallel, and read the sandbox's description if there is one.
+    """Connect to the named clusters in parallel, and read the sandbox description of any that are simulated.
 
-    Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE, ACCESS_DENIED. If several clusters fail, the
-    message describes the first one and the details list the others. All connections are then closed.
+    If a cluster fails, close all connections and raise BevelError (CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE or
+    ACCESS_DENIED). If several fail, the message describes the first failure and the details list the others.
     """
     opened, failures = await connect_each(network, names, kubeconfig, open_cluster)
     if not failures:
@@ -66,7 +66,9 @@ async def connect_all(
         name for name, failure in failures.items() if failure.code in {Code.CONTEXT_UNKNOWN, Code.CLUSTER_UNREACHABLE}
     ]
     if gone and await _is_deployed_in(opened.values(), network.name):
-        error.remedy = f"{error.remedy} Only if {' and '.join(gone)} no longer exists: {_advise_without(network, gone)}"
+        error.remedy = (
+            f"{error.remedy} Only if {' and '.join(gone)} no longer exists: {_advise_on_lost_clusters(network, gone)}"
+        )
     await close_connections(opened.values())
     raise error
 
@@ -74,9 +76,9 @@ async def connect_all(
 async def connect_some(
     network: Network, names: Iterable[str], kubeconfig: str | None, open_cluster: Connect = connect_client
 ) -> tuple[dict[str, ConnectedCluster], dict[str, BevelError]]:
-    """Connect as `connect_all` does, but accept failures if at least one cluster can be used.
+    """Connect like `connect_all`, but tolerate failures as long as at least one cluster is usable.
 
-    Returns the open clusters, and the errors of the others by name. Raises BevelError if all fail.
+    Return the connections and the errors, both keyed by cluster name. Raise BevelError if all clusters fail.
     """
     opened, failures = await connect_each(network, names, kubeconfig, open_cluster)
     if failures and not opened:
@@ -87,9 +89,9 @@ async def connect_some(
 async def connect_each(
     network: Network, names: Iterable[str], kubeconfig: str | None, open_cluster: Connect
 ) -> tuple[dict[str, ConnectedCluster], dict[str, BevelError]]:
-    """Return the open clusters and the errors of the others.
+    """Connect to the named clusters in parallel, and return the connections and the errors, keyed by cluster name.
 
-    Other exceptions are raised after all connections are closed.
+    Exceptions other than BevelError are re-raised after all connections have been closed.
     """
     chosen_clusters = [cluster for cluster in network.clusters if cluster.name in set(names)]
     results = await gather_outcomes(
@@ -114,8 +116,8 @@ def _combine_errors(failures: Mapping[str, BevelError]) -> BevelError:
     return BevelError(first.code, first.message, remedy=first.remedy, details=(*more, *first.details))
 
 
-def _advise_without(network: Network, gone: Sequence[str]) -> str:
-    """Return how a deployed network continues without the clusters that are gone."""
+def _advise_on_lost_clusters(network: Network, gone: Sequence[str]) -> str:
+    """Return advice on how to keep a deployed network running after losing the clusters in `gone`."""
     if founder(network).cluster in gone:
         return (
             "set `context` in the preset to a new cluster, restore the backups there (bevel-tui restore FILE --key KEY-FILE "
@@ -126,10 +128,10 @@ def _advise_without(network: Network, gone: Sequence[str]) -> str:
 
 
 async def _is_deployed_in(clusters: Iterable[ConnectedCluster], network: str) -> bool:
-    """Whether one of the clusters has an inventory of the network. Clusters that do not answer are ignored."""
+    """Return whether any of the clusters has an inventory of the network, ignoring clusters that do not respond."""
     ref = ObjectRef("v1", "ConfigMap", inventory_name(network), HOME)
-    answers = await gather_outcomes(access.client.get(ref) for access in clusters)
-    return any(isinstance(answer, Mapping) for answer in answers)
+    responses = await gather_outcomes(access.client.get(ref) for access in clusters)
+    return any(isinstance(response, Mapping) for response in responses)
 
 
 async def close_connections(clusters: Iterable[ConnectedCluster]) -> None:
@@ -155,7 +157,10 @@ async def _connect_one(name: str, context: str, kubeconfig: str | None, open_clu
 
 
 async def simulation_of(client: ClusterClient) -> Simulation | None:
-    """Return the sandbox's description. A user who may not read kube-system is not on a sandbox. Raises BevelError."""
+    """Return the sandbox description, or None for a real cluster. May raise BevelError.
+
+    A cluster that denies access to kube-system is assumed to be real.
+    """
     try:
         config_map = KubeObject(await client.get(SANDBOX_DESCRIPTION))
     except ApiError as error:
@@ -175,7 +180,10 @@ async def simulation_of(client: ClusterClient) -> Simulation | None:
 
 
 def cluster_error(client: ClusterClient | None, error: ApiError) -> BevelError:
-    """Return the error to show when a request outside any step fails. `client` is None if the error names the cluster."""
+    """Convert an API error that occurred outside a step into an error for the user.
+
+    Pass None for `client` if the error message already identifies the cluster.
+    """
     cluster_name = "a cluster" if client is None else f"the cluster in context {client.context!r}"
     if error.login is not None:
         return error.login
@@ -188,7 +196,7 @@ def cluster_error(client: ClusterClient | None, error: ApiError) -> BevelError:
 
 
 def _is_unverified(kubeconfig: str | None, context: str) -> bool:
-    """Whether the kubeconfig disables the verification of the API server's certificate (insecure-skip-tls-verify)."""
+    """Return whether the kubeconfig sets insecure-skip-tls-verify for the context."""
     try:
         return read(kubeconfig).context(context).insecure
     except BevelError:

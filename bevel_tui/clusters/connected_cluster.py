@@ -11,10 +11,10 @@ from bevel_tui.records.simulation import Simulation
 
 @dataclass(frozen=True, slots=True)
 class ConnectedCluster:
-    """A connected cluster of the Network.
+    """One of the network's clusters, with an open connection.
 
-    `kubeconfig` and `context` are passed to Helm (None: the files of $KUBECONFIG). `unverified` means that the
-    kubeconfig disables the verification of the API server's certificate.
+    `kubeconfig` and `context` are passed to Helm. If `kubeconfig` is None, the files in $KUBECONFIG are used.
+    `unverified` means that the kubeconfig disables verification of the API server's certificate.
     """
 
     name: str

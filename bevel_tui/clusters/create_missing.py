@@ -1,4 +1,4 @@
-"""Create objects that may exist already."""
+"""Create Kubernetes objects unless they already exist."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from bevel_tui.records.objects import Object
 
 
 async def create_missing(client: ClusterClient, obj: Object) -> bool:
-    """Create an object. Returns False if it exists already, and does not change it then. Raises ApiError."""
+    """Create an object unless it already exists, and return whether it was created. May raise ApiError."""
     try:
         await client.create(obj)
     except ApiError as error:

@@ -1,4 +1,7 @@
-"""How this machine reaches gateways and resolves their names. Simulated and local clusters have ports on loopback for that."""
+"""Connect to gateways and resolve their hostnames from this machine.
+
+Simulated and local clusters expose their gateways and DNS servers on loopback ports.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 
 
 def make_dialer(access: ConnectedCluster) -> Dialer:
-    """Return the dialer for the clusters around this one."""
+    """Return a dialer for the environment that the cluster is in: local, simulated or real."""
     local = find_by_context(access.context)
     if local:
         return Dialer(local.routes)
@@ -19,13 +22,16 @@ def make_dialer(access: ConnectedCluster) -> Dialer:
 
 
 async def read_dialer(access: ConnectedCluster) -> Dialer:
-    """Return a dialer that also knows the ports that simulated gateways have opened since the connection. Raises BevelError."""
+    """Return a dialer that includes any ports that simulated gateways have opened since connecting.
+
+    May raise BevelError.
+    """
     simulation = access.simulation and await simulation_of(access.client)
     return Dialer(dict(simulation.dial), is_simulated=True) if simulation else make_dialer(access)
 
 
 def make_resolver(access: ConnectedCluster, network: Network, dialer: Dialer) -> Resolver:
-    """Return the resolver for the clusters around this one."""
+    """Return a DNS resolver for the environment that the cluster is in: local, simulated or real."""
     local = find_by_context(access.context)
     if local:
         return Resolver(dialer, domains=local.domains)

@@ -1,6 +1,7 @@
-"""Interfaces that a run needs: the source of charts, and the client of a cluster.
+"""The interfaces that a run depends on: a chart provider and a cluster client.
 
-`clusters.helm.release_charts.ReleaseCharts` and `clusters.kube.client.KubeClient` implement them; tests provide their own.
+They are implemented by `clusters.helm.release_charts.ReleaseCharts` and `clusters.kube.client.KubeClient`. Tests
+provide their own implementations.
 """
 
 from __future__ import annotations
@@ -20,19 +21,21 @@ __all__ = ["ChartProvider", "ClusterClient", "LocatedChart", "Objects"]
 
 
 class ChartProvider(Protocol):
-    """Source of charts for one run."""
+    """Provides the charts for a run."""
 
     async def locate(self, step: ReleaseStep) -> LocatedChart:
-        """Find the chart of a release. Raises BevelError (CHART_MISSING and others)."""
+        """Find the chart for a release, or raise a BevelError such as CHART_MISSING."""
         ...
 
     async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
-        """Write a private copy into `folder` (mode 0700), patched and with `files` in place. Return its path."""
+        """Write a patched copy of the chart, including `files`, to the private `folder` (mode 0700) and return its
+        path.
+        """
         ...
 
 
 class ClusterClient(Protocol):
-    """Client of one Kubernetes cluster. `clusters.kube.client.KubeClient` documents the methods."""
+    """A client for a Kubernetes cluster. The methods are documented on `clusters.kube.client.KubeClient`."""
 
     context: str
     #: URL of the API server

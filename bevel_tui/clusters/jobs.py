@@ -1,7 +1,8 @@
-"""The one way to run a Job of bevel-tui: create it, follow its pod, read its log, and delete it.
+"""Run bevel-tui's own Jobs: create the Job, watch its pod, read the log, and delete the Job.
 
-The Job is deleted however the caller ends. If this process is killed, the cluster deletes it (`ttlSecondsAfterFinished`).
-A pod that can never start (rights, quota, Pod Security, image, no room) ends the wait at once, with the cluster's message.
+The Job is deleted even if the caller fails or is cancelled. If this process is killed, the cluster cleans up through
+`ttlSecondsAfterFinished`. If the pod can never start (because of permissions, a quota, Pod Security, its image or
+insufficient capacity), the wait fails immediately with the cluster's message.
 """
 
 from __future__ import annotations
@@ -39,41 +40,43 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import run_tasks
 
-#: values of `Problem.code`: the user or the pod is not allowed; the pod cannot run; it has not ended in time
+#: values of `Problem.code`: the user or pod was denied, the pod cannot run, or the pod timed out
 DENIED = "job-denied"
 STUCK = "job-stuck"
 LATE = "job-late"
-_RIGHTS = "You need permission to create and delete Jobs, to watch pods and events, and to read logs in that namespace."
-#: reasons of a waiting container that will not change without an intervention
-_STUCK = frozenset(
+_PERMISSIONS_REMEDY = (
+    "You need permission to create and delete Jobs, to watch pods and events, and to read logs in that namespace."
+)
+#: container waiting reasons that do not resolve without intervention
+_STUCK_REASONS = frozenset(
     {"ErrImagePull", "ImagePullBackOff", "InvalidImageName", "CreateContainerConfigError", "ErrImageNeverPull"}
 )
-#: timeout in seconds for the deletion of a Job or its pod
-_GONE = 60.0
+#: timeout in seconds for deleting a Job or its pod
+_DELETION_TIMEOUT = 60.0
 
 
 class JobFailed(ProblemError):  # noqa: N818 - named after the event
-    """A Job did not get as far as its caller needs. The cause is a clause without a full stop."""
+    """A Job failed to start or to finish. The problem's cause is a clause without a full stop."""
 
 
 def name_job(role: str) -> str:
-    """A unique name for a Job."""
+    """Return a unique name for a Job."""
     return f"bevel-tui-{role}-{secrets.token_hex(4)}"
 
 
 async def require_job_rights(access: ConnectedCluster, namespace: str) -> None:
-    """Raise JobFailed with all rights that the user lacks, instead of the first one that a request would meet."""
+    """Check the permissions needed to run a Job up front, and raise a JobFailed that lists all the missing ones."""
     with _explain_api_errors(access, namespace):
         denied = await find_missing_rights(access.client, list_job_rights(namespace))
     if denied:
         cause = f"you do not have permission to start a pod in {access.name}: {'; '.join(describe_needs(denied))}"
-        raise JobFailed(Problem(cause, _RIGHTS, code=DENIED))
+        raise JobFailed(Problem(cause, _PERMISSIONS_REMEDY, code=DENIED))
 
 
 async def run_job(access: ConnectedCluster, job: Object, seconds: float, *, tail: int = 1000) -> tuple[str, ...]:
-    """Run a Job, and return the last `tail` log lines of its first container, whatever its exit code. Raises JobFailed.
+    """Run a Job and return the last `tail` log lines of its first container, regardless of the exit code.
 
-    `seconds` count from the moment at which a node has room for the pod.
+    Raise JobFailed if it cannot run or does not finish within `seconds`, not counting time spent waiting for a node.
     """
     async with start_job(access, job) as started:
         return await started.read_result(seconds, tail=tail)
@@ -81,7 +84,7 @@ async def run_job(access: ConnectedCluster, job: Object, seconds: float, *, tail
 
 @contextlib.asynccontextmanager
 async def start_job(access: ConnectedCluster, job: Object) -> AsyncIterator[StartedJob]:
-    """Create a Job for a caller that talks to its pod, and delete it at the end. Raises JobFailed."""
+    """Create a Job so that the caller can interact with its pod, and delete it on exit. May raise JobFailed."""
     manifest = Workload(job)
     ref = manifest.ref
     with _explain_api_errors(access, str(ref.namespace)):
@@ -94,56 +97,56 @@ async def start_job(access: ConnectedCluster, job: Object) -> AsyncIterator[Star
 
 @dataclass(frozen=True, slots=True)
 class StartedJob:
-    """A Job that exists until the context of `start_job` ends."""
+    """A Job created by `start_job`. It exists until that context manager exits."""
 
     access: ConnectedCluster
     ref: ObjectRef
     container: str
 
     async def wait_for_start(self, seconds: float) -> str:
-        """Return the name of the pod when its container runs or has run. Raises JobFailed."""
+        """Wait until the container has started, and return the pod's name. May raise JobFailed."""
         return await _PodWait(self, _has_started, "start", seconds).wait()
 
     async def read_result(self, seconds: float, *, tail: int) -> tuple[str, ...]:
-        """As `run_job`."""
-        pod = await _PodWait(self, _has_ended, "finish", seconds).wait()
+        """Wait for the Job to finish and return the last `tail` log lines. See `run_job`."""
+        pod = await _PodWait(self, _has_finished, "finish", seconds).wait()
         with _explain_api_errors(self.access, str(self.ref.namespace)):
             return await self.access.client.logs(str(self.ref.namespace), pod, self.container, tail=tail)
 
 
-def _has_ended(pod: Pod) -> bool:
+def _has_finished(pod: Pod) -> bool:
     has_failed = pod.phase == "Failed" and bool(pod.statuses)
     return has_failed or pod.phase == "Succeeded" or has_exited_successfully(pod)
 
 
 def _has_started(pod: Pod) -> bool:
-    return _has_ended(pod) or any({"running", "terminated"} & status.part("state").keys() for status in pod.statuses)
+    return _has_finished(pod) or any({"running", "terminated"} & status.part("state").keys() for status in pod.statuses)
 
 
 class _PodWait:
-    """One wait for a Job's pod. The time in which an autoscaler adds a node does not count as the pod's."""
+    """Waits for a Job's pod. The time that an autoscaler takes to add a node does not count towards the timeout."""
 
-    def __init__(self, job: StartedJob, has_arrived: Callable[[Pod], bool], goal: str, seconds: float) -> None:
+    def __init__(self, job: StartedJob, is_done: Callable[[Pod], bool], goal: str, seconds: float) -> None:
         self._access = job.access
         self._ref = job.ref
-        self._has_arrived = has_arrived
+        self._is_done = is_done
         self._goal = goal
         self._seconds = seconds
-        self._limit = asyncio.timeout(seconds)
-        #: the scheduler's message while no node takes the pod
+        self._timeout = asyncio.timeout(seconds)
+        #: the scheduler's message while the pod is unschedulable
         self._unschedulable = ""
         self._unschedulable_pod: asyncio.Future[str] = asyncio.get_running_loop().create_future()
 
     async def wait(self) -> str:
-        """Return the name of the pod. Raises JobFailed."""
+        """Wait until the pod reaches the expected state, and return its name. May raise JobFailed."""
         pod = asyncio.create_task(self._watch_pod())
         try:
-            async with run_tasks(pod, self._watch_refusals(), self._watch_autoscaler()) as tasks, self._limit:
+            async with run_tasks(pod, self._watch_rejections(), self._watch_autoscaler()) as tasks, self._timeout:
                 pending = set(tasks)
                 while not pod.done():
                     ended, pending = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
                     for task in ended - {pod}:
-                        task.result()  # raises, or has returned because the user may not read events
+                        task.result()  # raises, unless the watch ended because the user cannot read events
                 with _explain_api_errors(self._access, str(self._ref.namespace)):
                     return pod.result()
         except TimeoutError:
@@ -154,8 +157,8 @@ class _PodWait:
     def _fail(self, cause: str, code: str = STUCK, remedy: str = "") -> JobFailed:
         return JobFailed(Problem(cause, remedy or _suggest_command(self._access, str(self._ref.namespace)), code=code))
 
-    def _reset_limit(self, seconds: float) -> None:
-        self._limit.reschedule(asyncio.get_running_loop().time() + seconds)
+    def _reset_timeout(self, seconds: float) -> None:
+        self._timeout.reschedule(asyncio.get_running_loop().time() + seconds)
 
     async def _watch_pod(self) -> str:
         labels = f"job-name={self._ref.name}"
@@ -163,18 +166,18 @@ class _PodWait:
             if change == "SYNCED":
                 continue
             pod = Pod(obj)
-            if self._has_arrived(pod):
+            if self._is_done(pod):
                 return pod.name
             if change == "DELETED" or pod.phase == "Failed":
                 reason = pod.status.text("message") or pod.status.text("reason") or "deleted"
                 raise self._fail(f"the pod was stopped: {reason}")
             self._require_image(pod)
             self._follow_scheduler(pod)
-        raise AssertionError("a watch has no end")
+        raise AssertionError("the watch ended unexpectedly")
 
     def _require_image(self, pod: Pod) -> None:
         for status in pod.statuses:
-            if status.waiting.reason in _STUCK:
+            if status.waiting.reason in _STUCK_REASONS:
                 cause = f"the pod's image cannot be used: {status.waiting.message or status.waiting.reason}"
                 raise self._fail(cause, remedy="Set probe.image in the preset to an image that this cluster can pull.")
 
@@ -182,16 +185,16 @@ class _PodWait:
         scheduled = pod.condition("PodScheduled")
         if scheduled.is_true and self._unschedulable:
             self._unschedulable = ""
-            self._reset_limit(self._seconds)
+            self._reset_timeout(self._seconds)
         elif scheduled.reason == "Unschedulable":
-            if not self._unschedulable:  # the scheduler repeats its refusal, which gives the autoscaler no more time
-                self._reset_limit(autoscaling.ANSWERING)
+            if not self._unschedulable:  # repeated scheduler messages must not extend the timeout
+                self._reset_timeout(autoscaling.ANSWERING)
             self._unschedulable = scheduled.message or scheduled.reason
             if not self._unschedulable_pod.done():
                 self._unschedulable_pod.set_result(pod.name)
 
     async def _watch_events(self, kind: str, name: str) -> AsyncIterator[KubeEvent]:
-        """The events about an object. They end if the user may not read them."""
+        """Yield an object's events. Stop silently on an API error, such as missing permission to read events."""
         fields = f"involvedObject.kind={kind},involvedObject.name={name}"
         with contextlib.suppress(ApiError):
             async for change, event in self._access.client.watch("v1", "Event", self._ref.namespace, fields=fields):
@@ -200,15 +203,15 @@ class _PodWait:
 
     async def _watch_autoscaler(self) -> None:
         async for event in self._watch_events("Pod", await self._unschedulable_pod):
-            answer = autoscaling.find_newest_answer([event]).kind if self._unschedulable else ""
-            if answer == "adds":
-                self._reset_limit(autoscaling.PROVISIONING)
-            elif answer == "refuses":
+            decision = autoscaling.find_newest_answer([event]).kind if self._unschedulable else ""
+            if decision == "adds":
+                self._reset_timeout(autoscaling.PROVISIONING)
+            elif decision == "refuses":
                 raise self._fail(
                     f"the pod cannot be scheduled, and the autoscaler is not adding a node: {event.message}"
                 )
 
-    async def _watch_refusals(self) -> None:
+    async def _watch_rejections(self) -> None:
         async for event in self._watch_events("Job", self._ref.name):
             if event.reason == "FailedCreate":
                 message = event.message.removeprefix("Error creating: ")
@@ -226,17 +229,17 @@ def _explain_api_errors(access: ConnectedCluster, namespace: str) -> Iterator[No
     except ApiError as error:
         if error.status == 0:
             raise JobFailed(Problem(f"cluster {access.name} is not responding: {error.message}", code=STUCK)) from None
-        remedy = _RIGHTS if error.status == 403 else _suggest_command(access, namespace)
+        remedy = _PERMISSIONS_REMEDY if error.status == 403 else _suggest_command(access, namespace)
         raise JobFailed(
             Problem(f"cluster {access.name} rejected the pod: {error.message}", remedy, code=DENIED)
         ) from None
 
 
 async def _delete_despite_cancellation(client: ClusterClient, ref: ObjectRef) -> None:
-    """If the caller is being cancelled, the deletion has two seconds."""
+    """Delete a Job. If the caller is being cancelled, allow up to two seconds for the request to finish."""
 
     async def delete() -> None:
-        with contextlib.suppress(ApiError):  # the cluster deletes it by itself later
+        with contextlib.suppress(ApiError):  # the Job's TTL will remove it later
             await client.delete(ref, propagation="Background")
 
     deletion = asyncio.ensure_future(delete())
@@ -251,10 +254,10 @@ async def _delete_despite_cancellation(client: ClusterClient, ref: ObjectRef) ->
 async def delete_leftover_jobs(
     access: ConnectedCluster, network: str, namespace: str, role: str, *, has_lease: bool = False
 ) -> None:
-    """Delete the Jobs of a role that killed runs have left. Raises JobFailed.
+    """Delete Jobs with the given role that were left behind by killed runs. May raise JobFailed.
 
-    Another run may use a Job until its deadline. A caller with the network's Lease deletes all of them, and waits until
-    their pods have released their volumes.
+    Normally only expired Jobs are deleted, because another run may still be using the others. If the caller holds the
+    network's Lease, delete all of them and wait for their pods to release their volumes.
     """
     client = access.client
     labels = f"{ROLE}={role},{NETWORK}={network}"
@@ -264,8 +267,9 @@ async def delete_leftover_jobs(
                 await client.delete(ObjectRef("batch/v1", "Job", job.name, namespace), uid=job.uid or None)
         if not has_lease:
             return
-        with contextlib.suppress(TimeoutError):  # a pod on a lost machine stays; the new one then reports its own cause
-            async with asyncio.timeout(_GONE):
+        # A pod on a lost node never terminates; the new pod will report its own error.
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(_DELETION_TIMEOUT):
                 for pod in map(Pod, await client.list("v1", "Pod", namespace, labels=labels)):
                     await until_gone(client, ObjectRef("v1", "Pod", pod.name, namespace))
 
@@ -276,18 +280,21 @@ def _is_expired(job: KubeObject) -> bool:
 
 
 async def replace_job(client: ClusterClient, ref: ObjectRef, job: Object) -> None:
-    """Let a Job of a chart run again: delete it and create a copy. Raises ApiError, and TimeoutError if it stays."""
+    """Rerun a chart's Job by deleting it and creating a copy.
+
+    Raise ApiError if a request fails, and TimeoutError if the old Job is not deleted in time.
+    """
     await client.delete(ref, uid=str(job["metadata"]["uid"]))
-    with suppress_status(409):  # a finalizer delays the deletion, or another client was first
+    with suppress_status(409):  # a finalizer is delaying the deletion, or another client recreated the Job first
         await client.create(copy_job(job))
         return
-    async with asyncio.timeout(_GONE):
+    async with asyncio.timeout(_DELETION_TIMEOUT):
         await until_gone(client, ref)
     await create_missing(client, copy_job(job))
 
 
 async def recreate_job(client: ClusterClient, ref: ObjectRef, state: State) -> None:
-    """Delete a Job and create it again, if it still has this state. Raises ApiError."""
+    """Delete and recreate a Job if it is still in the given state. May raise ApiError."""
     job = await client.get(ref)
     if job is None or judge_readiness("Job", job).state != state:
         return

@@ -1,7 +1,7 @@
-"""Measure the CPU, memory, volumes and machines of a few pods, with whatever permissions the user has.
+"""Measure the CPU, memory and volume usage of a few pods and their machines, using whatever permissions the user has.
 
-The kubelet's summary has almost everything, but needs `nodes/proxy`. The metrics API and `df` fill its gaps. A request that is
-forbidden, fails or is slow leaves its values unmeasured.
+The kubelet's stats summary provides almost everything, but requires `nodes/proxy`. The metrics API and `df` fill the
+gaps. If a request is forbidden, fails or is too slow, its values are left unmeasured.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.quantities import number
 from bevel_tui.tasks import gather_all
 
-#: seconds for each of the two rounds of requests. The kubelet of a dead machine never responds
+#: timeout for each of the two rounds of requests; the kubelet on a dead machine never responds
 _TIMEOUT_SECONDS = 2.5
-#: the most pods of a cluster that are measured
+#: the maximum number of pods to measure per cluster
 _MAX_PODS = 24
 
 
 async def measure_pods(client: ClusterClient, path_pods: Sequence[PathPod]) -> Measurements:
-    """Measure pods of one cluster. Raises no errors, and sends no request if there are no pods."""
+    """Measure pods in one cluster, ignoring failed requests. If there are no pods, no requests are sent."""
     pods = [one.pod for one in path_pods if one.pod.pod_spec.node_name][:_MAX_PODS]
     if not pods:
         return Measurements()
@@ -73,7 +73,7 @@ class _MeasurementReader:
             self.machines[machine] = replace(self.machines[machine], heartbeat_age=age(self._cluster, renewed_at))
 
     async def read_summary(self, machine: str) -> None:
-        """[kubernetes: kubelet/pkg/apis/stats/v1alpha1/types.go]"""
+        """Read a machine's stats summary from its kubelet [kubernetes: kubelet/pkg/apis/stats/v1alpha1/types.go]."""
         summary = JsonView(await self._client.request("GET", f"/api/v1/nodes/{machine}/proxy/stats/summary"))
         usage = _parse_usage(summary.part("node"))
         self.machines[machine] = replace(self.machines[machine], has_responded=True, usage=usage)
@@ -101,11 +101,14 @@ class _MeasurementReader:
             )
 
     async def read_free_space(self, pod: Pod) -> None:
-        """The kubelet does not measure host paths, on which the provisioners of small clusters put their volumes."""
+        """Run `df` in the pod for any volumes that the kubelet did not measure.
+
+        The kubelet does not measure host paths, which is where the provisioners in small clusters put their volumes.
+        """
         namespace = str(pod.namespace)
         if all(f"{namespace}/{claim}" in self.volumes for claim in list_claim_names(pod)):
             return
-        # snapshots omit the mounts of ready pods
+        # Fetch the pod again, because snapshots omit the mounts of ready pods.
         pod = Pod(await self._client.get(ObjectRef("v1", "Pod", pod.name, namespace)))
         claims = {one.text("name"): one.text("persistentVolumeClaim", "claimName") for one in pod.pod_spec.volumes}
         running = {status.name for status in pod.statuses if status.running}
@@ -121,20 +124,23 @@ class _MeasurementReader:
     async def _run_df(self, pod: Pod, container: str, path: str) -> VolumeSpace:
         output = b""
         async with self._client.exec(str(pod.namespace), pod.name, container, ["df", "-Pk", path]) as stream:
-            while piece := await stream.read():
-                output += piece
+            while chunk := await stream.read():
+                output += chunk
         _, capacity, _, available, *_ = output.decode().strip().rpartition("\n")[2].split()
         return VolumeSpace(int(capacity) * 1024, int(available) * 1024)
 
 
 def _parse_usage(stats: JsonView) -> ResourceUsage:
-    """The working set includes the page cache, which a database fills up to any limit. The resident set does not."""
+    """Extract CPU and memory usage from kubelet stats.
+
+    RSS is preferred to the working set, which includes the page cache that a database will fill up to any limit.
+    """
     nanocores = stats.value("cpu", "usageNanoCores")
     memory = stats.value("memory", "rssBytes") or stats.value("memory", "workingSetBytes")
     return ResourceUsage(None if nanocores is None else nanocores / 1e9, memory)
 
 
 def _parse_volume(stats: JsonView) -> VolumeSpace:
-    """Some file systems, such as Btrfs, report no inodes at all."""
+    """Extract a volume's free space from kubelet stats. Some file systems, such as Btrfs, do not report inodes."""
     has_free_inodes = bool(stats.number("inodesFree") or not stats.number("inodes"))
     return VolumeSpace(stats.number("capacityBytes"), stats.number("availableBytes"), has_free_inodes)

@@ -1,8 +1,10 @@
-"""Jobs in a namespace where a service mesh injects its proxy. A pod with such a container never ends.
+"""Let Jobs complete in namespaces where a service mesh injects a proxy, which would otherwise keep the pod running
+forever.
 
-Dry runs of the Job's pod show what the mesh does. A proxy that is a native sidecar ends with the pod, and is preferred,
-because a mesh with strict mutual TLS lets no pod without a proxy reach the nodes. Otherwise the pod leaves the mesh. The
-marks depend on the cluster at that moment, so they are not part of a release's digest, and only Jobs get them.
+Dry runs of the Job's pod reveal what the mesh injects. Running the proxy as a native sidecar, which exits with the pod,
+is preferred because under strict mutual TLS a pod without a proxy cannot reach the nodes. If that is not supported, the
+pod opts out of the mesh. The necessary labels and annotations ("marks") depend on the current state of the cluster, so
+they are not part of a release's digest, and are only added to Jobs.
 """
 
 from __future__ import annotations
@@ -19,10 +21,10 @@ from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Wo
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all
 
-#: ``labels`` and ``annotations`` for a pod
+#: the ``labels`` and ``annotations`` to add to a pod
 Marks = Mapping[str, Mapping[str, str]]
 
-#: Istio 1.24 and Linkerd 2.15, with Kubernetes 1.29
+#: requests a native sidecar; requires Kubernetes 1.29 and Istio 1.24 or Linkerd 2.15
 NATIVE: Marks = {
     "annotations": {
         "sidecar.istio.io/nativeSidecar": "true",
@@ -38,7 +40,7 @@ OUTSIDE: Marks = {
         "appmesh.k8s.aws/sidecarInjectorWebhook": "disabled",
     },
 }
-#: labels and annotations of a namespace that ask for injection. They count if the user may not try a pod
+#: Namespace labels and annotations that enable injection. They are the fallback if the user cannot dry-run a pod.
 _NAMESPACE_MARKS = (
     "istio-injection",
     "istio.io/rev",
@@ -50,20 +52,20 @@ _NAMESPACE_MARKS = (
 
 
 async def let_job_finish(client: ClusterClient, job: Object) -> Object:
-    """Return a Job with the marks that it needs in its namespace. Raises ApiError."""
+    """Return the Job with any labels and annotations it needs to complete in a service mesh. May raise ApiError."""
     manifest = Workload(job)
     metadata = _add_marks(manifest.template.meta, await choose_marks(client, manifest))
     return {**job, "spec": {**manifest.spec, "template": {**manifest.template, "metadata": metadata}}}
 
 
 async def let_release_finish(client: ClusterClient, step: ReleaseStep) -> ReleaseStep:
-    """Return a release whose pod policy gives its Jobs the marks that they need. Raises ApiError."""
+    """Return the release with a pod policy that lets its Jobs complete in a service mesh. May raise ApiError."""
     if all(item.ref.kind != "Job" for item in step.expects) or find_behaviour(step.chart) is None:
         return step
     job = next((obj for obj in manifests(step) if obj["kind"] == "Job"), None)
     if job is None:
         return step
-    # a manifest may refer to files and secrets, whose content does not matter for the trial
+    # The manifest may refer to files and secrets, but their contents do not matter for a dry run.
     marks = await choose_marks(client, json.loads(json.dumps(job, default=str)))
     return _mark_jobs(step, marks) if marks else step
 
@@ -77,17 +79,22 @@ def _mark_jobs(step: ReleaseStep, marks: Marks) -> ReleaseStep:
 
 
 async def choose_marks(client: ClusterClient, job: Object) -> Marks:
-    """Return `NATIVE`, `OUTSIDE`, or no marks if the Job ends as it is. Raises ApiError."""
+    """Return the marks that a Job needs to complete: `NATIVE`, `OUTSIDE` or none. May raise ApiError."""
     job = Workload(job)
 
-    proxy, is_asked_for = await gather_all([_try_pod(client, job, {}), _asks_for_proxy(client, str(job.namespace))])
-    if proxy == "native" or not (proxy or is_asked_for):
+    proxy, is_injection_enabled = await gather_all(
+        [_detect_sidecar(client, job, {}), _is_injection_enabled(client, str(job.namespace))]
+    )
+    if proxy == "native" or not (proxy or is_injection_enabled):
         return {}
-    return NATIVE if await _try_pod(client, job, NATIVE) == "native" else OUTSIDE
+    return NATIVE if await _detect_sidecar(client, job, NATIVE) == "native" else OUTSIDE
 
 
-async def _try_pod(client: ClusterClient, job: Workload, marks: Marks) -> str:
-    """The kind of sidecar that the Job's pod gets: ``lasting`` or ``native``. Empty for none, or if the trial is refused."""
+async def _detect_sidecar(client: ClusterClient, job: Workload, marks: Marks) -> str:
+    """Dry-run the Job's pod and return the type of sidecar it gets: ``lasting`` (a regular container) or ``native``.
+
+    Return "" if it gets no sidecar or the dry run is rejected.
+    """
     # the release may not have created its ServiceAccount yet
     spec = {key: value for key, value in job.pod_spec.items() if not key.startswith("serviceAccount")}
     owner = {"apiVersion": "batch/v1", "kind": "Job", "name": job.name, "uid": "0", "controller": True}
@@ -106,14 +113,14 @@ async def _try_pod(client: ClusterClient, job: Workload, marks: Marks) -> str:
     return "native" if is_native else ""
 
 
-async def _asks_for_proxy(client: ClusterClient, name: str) -> bool:
+async def _is_injection_enabled(client: ClusterClient, name: str) -> bool:
     with suppress_status(403):
         namespace = KubeObject(await client.get(ObjectRef("v1", "Namespace", name)))
-        stated = {**namespace.labels, **namespace.annotations}
-        return any(stated.get(key, "disabled") not in ("disabled", "false") for key in _NAMESPACE_MARKS)
+        namespace_marks = {**namespace.labels, **namespace.annotations}
+        return any(namespace_marks.get(key, "disabled") not in ("disabled", "false") for key in _NAMESPACE_MARKS)
     return False
 
 
 def _add_marks(owner: Object, marks: Marks) -> MutableObject:
-    """`owner` is the metadata of a pod, or a rule of the pod policy."""
+    """Return `owner`, which is pod metadata or a pod policy rule, with the labels and annotations added."""
     return {**owner, **{part: {**owner.get(part, {}), **entries} for part, entries in marks.items()}}

@@ -1,7 +1,7 @@
-"""Current objects of the clusters, with one watch per cluster, namespace and kind that all steps share.
+"""Maintain a live cache of cluster objects, using one shared watch per cluster, namespace and kind.
 
-Steps do not poll: they read a cache and wait until it changes. Secrets and ConfigMaps are kept without values, because
-readiness and diagnosis only need names and keys.
+Instead of polling, steps read the cache and wait for it to change. Secrets and ConfigMaps are cached without their
+values, because readiness checks and diagnosis only need names and keys.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableO
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks
 
-#: Helm's release records are large and numerous, and irrelevant for readiness
+#: Helm's release records are large, numerous and irrelevant to readiness
 _FIELDS = {"Secret": WITHOUT_HELM_RECORDS}
 _VALUES = ("data", "binaryData", "stringData")
 
 
 class ServerClock:
-    """Estimates the API server's time from changed objects, so that ages do not depend on this machine's clock.
+    """Estimates the API server's time, so that object ages do not depend on this machine's clock.
 
-    An object that has just changed has a timestamp close to the server's current time.
+    The estimate comes from objects that have just changed, whose timestamps are close to the server's current time.
     """
 
     def __init__(self) -> None:
@@ -43,16 +43,16 @@ class ServerClock:
             self._offset = offset if self._offset is None else max(self._offset, offset)
 
     def now(self) -> float:
-        """Return seconds since the epoch.
+        """Return the estimated server time in seconds since the epoch.
 
-        Without an estimate, or if it differs by less than 2 s, this machine's clock is used.
+        Use this machine's clock if there is no estimate yet, or if the two are within 2 s of each other.
         """
         offset = self._offset if self._offset is not None and abs(self._offset) > 2.0 else 0.0
         return time.time() + offset
 
 
 class ObjectCache:
-    """The objects of one namespace (None: cluster-scoped objects) in one cluster, kept current by watches."""
+    """A watch-backed cache of the objects in one namespace, or of cluster-scoped objects if `namespace` is None."""
 
     def __init__(self, cluster: str, client: ClusterClient, namespace: str | None, clock: ServerClock) -> None:
         self.cluster = cluster
@@ -64,11 +64,11 @@ class ObjectCache:
         self._synced: dict[str, asyncio.Event] = {}
         self._changed = asyncio.Event()
         self._stamp = 0
-        #: errors of kinds that cannot be watched
+        #: the error for each kind that cannot be watched
         self.errors: dict[str, ApiError] = {}
 
     async def follow(self, kinds: Iterable[str]) -> None:
-        """Watch these kinds. Return when all existing objects of them are known, or the watch has failed."""
+        """Start watching the given kinds, and wait until each watch has synced or failed."""
         watched_kinds = [kind for kind in kinds if kind in API_VERSION]
         for kind in watched_kinds:
             task = self._tasks.get(kind)
@@ -85,18 +85,18 @@ class ObjectCache:
 
     @property
     def stamp(self) -> int:
-        """Number that grows with every change."""
+        """A counter that increases with every change."""
         return self._stamp
 
     async def changed(self, since: int, within: float) -> None:
-        """Return when the cache has changed since stamp `since`, or after `within` seconds."""
+        """Wait up to `within` seconds for the cache to change. `since` is the last `stamp` that the caller saw."""
         if self._stamp == since:
             self._changed.clear()
             async with limit_time(within):
                 await self._changed.wait()
 
     def objects(self) -> dict[str, tuple[MutableObject, ...]]:
-        """Return all objects by kind, without kinds that could not be watched."""
+        """Return all cached objects by kind, omitting kinds that could not be watched."""
         return {
             kind: tuple(objects_by_name.values())
             for kind, objects_by_name in self._objects.items()
@@ -104,7 +104,7 @@ class ObjectCache:
         }
 
     async def close(self) -> None:
-        """End all watches."""
+        """Stop all watches."""
         await stop_tasks(*self._tasks.values())
         self._tasks.clear()
 
@@ -137,7 +137,7 @@ class ObjectCache:
 
 
 def drop_unused_fields(obj: MutableObject) -> MutableObject:
-    """Remove unused fields in place: managed fields, and the values of Secrets and ConfigMaps."""
+    """Strip an object in place of its managed fields and, for Secrets and ConfigMaps, its values and annotations."""
     obj["metadata"].pop("managedFields", None)
     if obj.get("kind") in {"Secret", "ConfigMap"}:
         obj["metadata"].pop("annotations", None)
@@ -148,14 +148,14 @@ def drop_unused_fields(obj: MutableObject) -> MutableObject:
 
 
 class Watcher:
-    """All object caches of a run."""
+    """Holds all the object caches for a run."""
 
     def __init__(self) -> None:
         self._object_caches: dict[tuple[str, str | None], ObjectCache] = {}
         self._clocks: dict[str, ServerClock] = {}
 
     def object_cache(self, cluster: str, client: ClusterClient, namespace: str | None) -> ObjectCache:
-        """Return the cache of a namespace. It is created on first use."""
+        """Return the cache for a namespace, creating it on first use."""
         key = (cluster, namespace)
         if key not in self._object_caches:
             clock = self._clocks.setdefault(cluster, ServerClock())
@@ -165,7 +165,7 @@ class Watcher:
     def snapshot(
         self, cluster: str, object_caches: Iterable[ObjectCache], logs: Mapping[str, tuple[str, ...]]
     ) -> ClusterSnapshot:
-        """Return the objects of several caches in the format that diagnosis reads."""
+        """Combine the objects from several caches into a snapshot for diagnosis."""
         objects: dict[str, tuple[MutableObject, ...]] = {}
         for object_cache in object_caches:
             for kind, cached_objects in object_cache.objects().items():
@@ -173,6 +173,6 @@ class Watcher:
         return ClusterSnapshot(cluster, self._clocks.setdefault(cluster, ServerClock()).now(), objects, dict(logs))
 
     async def close(self) -> None:
-        """End all watches."""
+        """Stop all watches."""
         await gather_all(object_cache.close() for object_cache in self._object_caches.values())
         self._object_caches.clear()

@@ -1,8 +1,9 @@
-"""`observe`: the one reading of the clusters before a decision. It never writes.
+"""Read the cluster state that a decision needs. This module never writes to a cluster.
 
-The first round asks all clusters at once for what nearly every decision needs. What else a command needs depends on these
-answers, and only the rules know it. So each further round reads, again in parallel, the questions that the rules name.
-A fixed list would have to read everything, and need the rights for that. A failed read only ends the command if a rule needs it.
+The first round queries all clusters in parallel for the data that almost every decision needs. What else is needed
+depends on those results, and only the rules know what that is, so each later round fetches whatever the rules request,
+again in parallel. A fixed list would have to read everything, and would require permissions for all of it. A failed
+read only aborts the command if a rule needs the result.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 T = TypeVar("T")
-#: what the rules and the checks of a deployment read in nearly every namespace, by API version
+#: the kinds that a deployment's rules and checks read in almost every namespace, by API version
 _LIKELY_KINDS = {
     "v1": ("ConfigMap", "Pod", "Service", "ServiceAccount"),
     "apps/v1": ("Deployment",),
@@ -50,7 +51,10 @@ _LIKELY_KINDS = {
 async def observe(
     network: Network, clusters: Mapping[str, ConnectedCluster], command: Command, readers: Readers | None = None
 ) -> Running:
-    """Return all that `decide` needs for this command. `readers` answer the questions that are not about Kubernetes."""
+    """Return the observed state that `decide` needs for a command.
+
+    `readers` handle queries that are not for Kubernetes.
+    """
     running = begin_observation(network, clusters)
     first_round = read_answers(list_first_questions(network, clusters, command), running, clusters, {})
     _, running = await gather_or_stop(_prefetch(network, running, clusters, command), first_round)
@@ -61,7 +65,7 @@ async def observe(
         except NotObserved as missing:
             questions = missing.questions
             rules = missing.resume or rules
-        except BevelError:  # the caller's `decide` raises it
+        except BevelError:  # raised again when the caller runs `decide`
             return running
         else:
             return running
@@ -71,10 +75,11 @@ async def observe(
 async def _prefetch(
     network: Network, running: Running, clusters: Mapping[str, ConnectedCluster], command: Command
 ) -> None:
-    """Prefetch what a deployment would read round by round: first based on the preset, then on the recorded plan.
+    """Prefetch the data that a deployment would otherwise read over several rounds.
 
-    The responses only go into the request caches, so a rule still gets nothing that it has not asked for. This starts before the
-    first round, so that records which are already cached don't wait for that round's list of ConfigMaps.
+    The data is chosen first from the preset and then from the recorded plan. Responses only go into the request caches,
+    so a rule still sees nothing that it has not requested. Prefetching starts before the first round, so that records
+    that are already cached do not wait for that round's ConfigMap list.
     """
     is_cached = all(is_caching(access.client) for access in clusters.values())
     if not command.goal.runs_preset or command.scope == "plan" or not is_cached:
@@ -83,7 +88,7 @@ async def _prefetch(
     for organization in running.select_own(network):
         likely += _list_likely_questions(organization.cluster, namespace_of(network, organization))
     async with run_tasks(read_answers(likely, running, clusters, {})) as (reading,):
-        with contextlib.suppress(BevelError):  # `decide` raises it
+        with contextlib.suppress(BevelError):  # `decide` raises it again later
             plan = await evaluate(partial(plan_recorded, network, command), running, clusters)
             steps = filter(running.is_own, select_releases(plan.steps))
             await read_answers(chain.from_iterable(map(_list_release_questions, steps)), running, clusters, {})
@@ -110,7 +115,10 @@ async def evaluate(
     clusters: Mapping[str, ConnectedCluster],
     readers: Readers | None = None,
 ) -> T:
-    """Observe what a pure rule needs beyond `running`, and return its result. Raises BevelError."""
+    """Evaluate a pure rule and return its result, fetching any data that is missing from `running`.
+
+    May raise BevelError.
+    """
     while True:
         try:
             return rule(running)
@@ -125,5 +133,5 @@ async def apply_rule(
     clusters: Mapping[str, ConnectedCluster],
     readers: Readers | None = None,
 ) -> T:
-    """Like `evaluate`, for a rule about a proposal. The rule gets the proposal with the further answers."""
+    """Evaluate a rule that takes a proposal. As in `evaluate`, missing data is fetched and added to the proposal."""
     return await evaluate(lambda running: rule(replace(proposal, running=running)), proposal.running, clusters, readers)

@@ -1,7 +1,8 @@
-"""The way of the commands that change a running network without a deployment: observe, decide, take the Lease, do both again.
+"""The common workflow for commands that change a running network without deploying it.
 
-Renewal, backup, contracts and repairs each bring one pure rule, and a function `execute` for its proposal. They all pass the
-guards of a deployment first, so that none of them changes a cluster that is not the recorded one, not even by a Lease.
+A command observes and decides, acquires the Lease, and then observes and decides again. Renewal, backup, contracts and
+repairs each provide a pure rule and an `execute` function for its proposal. They all pass the same guards as a
+deployment first, so they never modify a cluster other than the recorded one, not even to create a Lease.
 """
 
 from __future__ import annotations
@@ -29,30 +30,30 @@ from bevel_tui.records.errors import BevelError, Code
 
 T = TypeVar("T")
 
-_AGAIN = "Run the same command again to continue."
+_RERUN_REMEDY = "Run the same command again to continue."
 
 
 class StopSignal:
-    """Tells an operation to stop. The operation checks it between two changes, never during one."""
+    """Signals an operation to stop. The operation checks for it between changes, never in the middle of one."""
 
     def __init__(self, cancel: Cancellation | None = None) -> None:
         self._cancel = cancel or Cancellation()
         self._lost = ""
 
     def note_lost_lease(self, reason: str) -> None:
-        """Record that another run holds the Lease now."""
+        """Record that the Lease has been lost."""
         self._lost = reason
 
     def check(self) -> None:
         """Raise BevelError if the operation has to stop."""
         if self._lost:
-            raise BevelError(Code.LEASE_HELD, self._lost, remedy=_AGAIN)
+            raise BevelError(Code.LEASE_HELD, self._lost, remedy=_RERUN_REMEDY)
         if self._cancel.stopping.is_set():
-            raise BevelError(Code.INTERRUPTED, "Stopped before the next change.", remedy=_AGAIN)
+            raise BevelError(Code.INTERRUPTED, "Stopped before the next change.", remedy=_RERUN_REMEDY)
 
 
 class NetworkOperation:
-    """One command in connected clusters. Each decision starts from a new observation."""
+    """Runs a command against connected clusters, taking a fresh observation for each decision."""
 
     def __init__(self, network: Network, clusters: Mapping[str, ConnectedCluster], *, changes: bool = True) -> None:
         self._network = network
@@ -60,19 +61,28 @@ class NetworkOperation:
         self._command = Command("operate" if changes else "read")
 
     async def propose(self) -> Proposal:
-        """Return what runs, with the refusals that every command shares. Raises BevelError."""
+        """Return a proposal with the observed state and the refusals that apply to every command.
+
+        May raise BevelError.
+        """
         running = await observe(self._network, self._clusters, self._command)
         return await evaluate(partial(decide_operation, self._network, command=self._command), running, self._clusters)
 
     async def decide(self, rule: Callable[[Proposal], T]) -> T:
-        """Return the result of the command's own rule. Raises BevelError, also for a refusal."""
+        """Evaluate the command's own rule and return the result.
+
+        Raise BevelError if the command is refused or fails.
+        """
         proposal = await self.propose()
         proposal.enforce()
         return await apply_rule(rule, proposal, self._clusters)
 
     @asynccontextmanager
     async def hold(self, rule: Callable[[Proposal], T], stop_signal: StopSignal | None = None) -> AsyncIterator[T]:
-        """Hold the network's Leases, and yield what the rule decides under them. Raises BevelError and ApiError."""
+        """Acquire the network's Leases and yield the rule's decision while holding them.
+
+        May raise BevelError or ApiError.
+        """
         (await self.propose()).enforce()
         clients = {name: access.client for name, access in self._clusters.items()}
         async with hold_network_leases(clients, self._network.name, lost=(stop_signal or StopSignal()).note_lost_lease):
@@ -82,9 +92,9 @@ class NetworkOperation:
 async def evaluate_in(
     access: ConnectedCluster, rule: Callable[[Running], T], network: str = "", readers: Readers | None = None
 ) -> T:
-    """Observe what a pure rule needs of one cluster now, and return its result. Raises BevelError.
+    """Evaluate a pure rule against a fresh observation of one cluster, and return its result. May raise BevelError.
 
-    Only a rule that reads the records needs the name of the `network`.
+    The `network` name is only needed for rules that read the network's records.
     """
     cluster = ObservedCluster(access.context, str(access.kubeconfig) if access.kubeconfig else None)
     return await evaluate(
@@ -94,7 +104,10 @@ async def evaluate_in(
 
 @asynccontextmanager
 async def connect_cluster(name: str, context: str, kubeconfig: str | None) -> AsyncIterator[ConnectedCluster]:
-    """Connect to one cluster, under the network's `name` for it. Raises BevelError, also for an ApiError in the context."""
+    """Connect to a single cluster, which the network calls `name`.
+
+    Raise BevelError on failure. An ApiError raised inside the block is converted to a BevelError too.
+    """
     client = await connect_client(context, kubeconfig)
     try:
         yield ConnectedCluster(name, context, Path(kubeconfig) if kubeconfig else None, client)
@@ -105,5 +118,5 @@ async def connect_cluster(name: str, context: str, kubeconfig: str | None) -> As
 
 
 async def evaluate_in_context(client: ClusterClient, rule: Callable[[Running], T]) -> T:
-    """Like `evaluate_in`, for a cluster that no network has given a name. Its name is its context."""
+    """Evaluate a rule like `evaluate_in` for a cluster that is not part of a network, using its context as its name."""
     return await evaluate_in(ConnectedCluster(client.context, client.context, None, client), rule)

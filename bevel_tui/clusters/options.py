@@ -1,4 +1,4 @@
-"""Options of a run, and the default timeouts of its steps."""
+"""Run options and the default timeouts for steps."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from typing import Literal
 from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.steps import StepKind
 
-#: timeout in seconds per step; None: only the timeout of the run applies (the user may create DNS records at any time)
+#: Timeout in seconds for each kind of step. With None, only the run's timeout applies, since users may create DNS
+#: records at any time.
 BUDGETS: Mapping[StepKind, float | None] = {
     "namespace": 120.0,
     "secret": 60.0,
@@ -24,34 +25,33 @@ BUDGETS: Mapping[StepKind, float | None] = {
 
 
 def _default_helm_processes() -> int:
-    # A Helm process mostly waits for hooks and the API server, so the number of cores would be too low a limit for
-    # large networks. Eight processes need about half a gigabyte of memory.
+    # Helm processes mostly wait for hooks and the API server, so one per core would be too few for large networks.
+    # Eight processes use about half a gigabyte of memory.
     return max(8, 2 * (os.cpu_count() or 1))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RunOptions:
-    """Options of a run.
+    """Options for a run.
 
-    - `charts`, `gateway_charts`: chart sources that override those of the preset (path, URL or oci://)
-    - `timeout`: seconds for the whole run
-    - `helm`: driver (``cli``, ``sdk``) or path of a helm binary; None: the best available driver
-    - `helm_per_cluster`, `helm_processes`: maximum number of simultaneous Helm operations
+    - `charts`, `gateway_charts`: chart sources that override the preset's (path, URL or oci://)
+    - `timeout`: timeout for the whole run, in seconds
+    - `helm`: a driver (``cli`` or ``sdk``) or the path to a helm binary. If None, the best available driver is used
+    - `helm_per_cluster`, `helm_processes`: maximum number of concurrent Helm operations
     - `purge_data` (destroy): also delete ledger data, keys, and the namespaces that bevel-tui created
-    - `allow_destructive`: names of releases and organizations that a deployment may remove with their data; ``genesis``
-      permits a new ledger, and ``quorum`` a purge that stops the ledger of the other organizations
-    - `shown`: `Preview.shown` of the preview that the user has confirmed. If the run would do more, it changes nothing
-      and ends with the code ``confirmation-needed``. None: all effects are accepted
-    - `forget_clusters`: clusters that are gone for ever. The preset does not contain them any more, and nothing is removed
-      from them
-    - `vantage`: run the reachability checks from this machine, from a temporary pod in every cluster, or both; None:
-      both after a deployment with changes, else from this machine
-    - `retry` (check): seconds for which failed checks are repeated
-    - `transaction` (check): also send a transaction without value, if the platform has one
-    - `close` (deploy): also close the organizations that an earlier version has left open to strangers
-    - `corrections` (deploy): also upgrade the releases that lack a correction of this version
-    - `left_alone` (deploy): managed organizations that this run does not change
-    - `fail_on_exposure`: a check of exposure fails instead of giving a warning
+    - `allow_destructive`: the releases and organizations that a deployment may remove along with their data.
+      ``genesis`` allows a new ledger, and ``quorum`` allows a purge that halts the ledger for the other organizations
+    - `shown`: the `Preview.shown` value of the preview that the user confirmed. If the run would do more than that, it
+      changes nothing and fails with the code ``confirmation-needed``. If None, all effects are accepted
+    - `forget_clusters`: clusters that are permanently gone and no longer in the preset. Nothing is removed from them
+    - `vantage`: whether to run the reachability checks from this machine, from a temporary pod in every cluster, or
+      both. The default is both after a deployment that made changes, and this machine otherwise
+    - `retry` (check): how long to retry failed checks, in seconds
+    - `transaction` (check): also send a zero-value transaction, if the platform supports one
+    - `close` (deploy): also close organizations that an earlier version left open to outsiders
+    - `corrections` (deploy): also upgrade releases that are missing a correction from this version
+    - `left_alone` (deploy): managed organizations that this run must not change
+    - `fail_on_exposure`: treat exposure warnings as failed checks
     """
 
     kubeconfig: str | None = None

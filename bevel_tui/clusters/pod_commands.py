@@ -1,4 +1,4 @@
-"""Run a platform's commands in pods of the checked clusters (`platforms.common.pod_commands`)."""
+"""Run a platform's commands in pods in the clusters being checked (see `platforms.common.pod_commands`)."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.restricted_job import SCRATCH, restricted_job
 
-#: seconds by which Kubernetes ends a pod later than our wait for it, so that the wait can tell why
+#: extra seconds on the Job's deadline, so that our own wait times out first and can report the reason
 _GRACE = 15
 
 
 class ClusterPods:
-    """Implements `Pods` for a run. `unwanted` is the reason why the user wants no pods, or empty."""
+    """Implements `Pods` for a run. If the user has disabled pods, `unwanted` is the reason to report."""
 
     def __init__(self, network: Network, clusters: Mapping[str, ConnectedCluster], unwanted: str = "") -> None:
         self._network = network
@@ -30,18 +30,18 @@ class ClusterPods:
 
     @property
     def clusters(self) -> Sequence[str]:
-        """The names of the checked clusters."""
+        """The names of the clusters being checked."""
         return sorted(self._clusters)
 
     async def run(self, command: PodCommand) -> PodAnswer:
-        """Create the Job, wait for its end, read its log and delete it."""
+        """Run the command as a Job and return its log. The Job is deleted afterwards."""
         if self._unwanted:
             return PodAnswer(problem=Problem(self._unwanted))
         access = self._clusters[command.cluster]
         try:
             await require_job_rights(access, command.namespace)
             async with start_job(access, self._build_job(command)) as job:
-                return await _read_answer(job, START + command.seconds)
+                return await _read_output(job, START + command.seconds)
         except JobFailed as failure:
             return PodAnswer(problem=failure.problem)
 
@@ -62,12 +62,15 @@ class ClusterPods:
         return apply_to_job(self._network, command.cluster, job)
 
 
-async def _read_answer(job: StartedJob, seconds: float) -> PodAnswer:
-    """Raises JobFailed, unless the script has started and only did not end."""
+async def _read_output(job: StartedJob, seconds: float) -> PodAnswer:
+    """Wait for the Job and return its log.
+
+    If the script starts but times out, return that as a problem. Raise JobFailed for any other failure.
+    """
     loop = asyncio.get_running_loop()
     deadline = loop.time() + seconds
     await job.wait_for_start(seconds)
-    # a pod that has waited for a new machine still gets the time for its script
+    # A pod that had to wait for a new machine still gets the full time for its script.
     left = max(deadline - loop.time(), seconds - START)
     try:
         return PodAnswer(await job.read_result(left, tail=1000))
@@ -75,4 +78,4 @@ async def _read_answer(job: StartedJob, seconds: float) -> PodAnswer:
         if failure.problem.code != LATE:
             raise
         remedy = "To find the cause, run bevel-tui diagnose."
-        return PodAnswer(problem=Problem(f"its sender got no answer within {left:.0f} s", remedy, code=UNFINISHED))
+        return PodAnswer(problem=Problem(f"the sender got no response within {left:.0f} s", remedy, code=UNFINISHED))

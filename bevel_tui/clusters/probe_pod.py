@@ -1,4 +1,4 @@
-"""Run the probe in a pod of a cluster. If the cluster does not allow the pod, the result contains its message."""
+"""Run the reachability probe in a pod. If the cluster rejects the pod, its message is included in the result."""
 
 from __future__ import annotations
 
@@ -25,18 +25,22 @@ _LINES = 5000
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """The place of the probe's pod. It runs in a namespace of the ledger, so that the same quotas and
-    NetworkPolicies apply."""
+    """Where the probe's pod runs.
+
+    The pod uses one of the ledger's namespaces, so that the same quotas and NetworkPolicies apply to it.
+    """
 
     namespace: str
-    #: these two belong to the released API and have no effect: the pod policy sets the pull secret and the placement
+    #: These two fields are retained for API compatibility but have no effect. The pod policy sets both.
     pull_secret: str | None = None
     placement: Mapping[str, Any] | None = None
 
 
 def place_in(network: Network, cluster: str) -> Place | None:
-    """The namespace of this operator's first organization in a cluster. None without such
-    an organization."""
+    """Return where to run the probe: in the namespace of this operator's first organization in the cluster.
+
+    Return None if the operator has no organization there.
+    """
     namespace = find_probe_namespace(network, cluster)
     return None if namespace is None else Place(namespace)
 
@@ -44,11 +48,11 @@ def place_in(network: Network, cluster: str) -> Place | None:
 async def run_probe(
     access: ConnectedCluster, network: Network, place: Place, questions: Sequence[HostQuestion], *, patience: float
 ) -> PodReport:
-    """Run the probe in a pod. `patience` is the timeout of a connection in seconds.
+    """Run the probe in a pod. `patience` is the connection timeout in seconds.
 
-    Errors of the cluster are not raised. `problem` contains the reason instead.
+    Cluster errors are reported in the result's `problem` field instead of being raised.
     """
-    from bevel_tui.clusters import jobs  # `status` starts no pods
+    from bevel_tui.clusters import jobs  # imported lazily because `status` never starts pods
 
     started = time.perf_counter()
     policies = await _list_egress_policies(access, place.namespace)
@@ -82,8 +86,10 @@ _WITHOUT_POD = "To test without a pod, use --from here, or set probe.pods: false
 
 
 async def _list_egress_policies(access: ConnectedCluster, namespace: str) -> tuple[str, ...]:
-    """The NetworkPolicies that restrict outgoing connections of all pods in a namespace. Empty if they cannot be
-    read."""
+    """Return the names of the NetworkPolicies that restrict egress for all pods in a namespace.
+
+    The result is empty if the policies cannot be read.
+    """
     from bevel_tui.clusters.operation import evaluate_in
 
     try:

@@ -1,6 +1,6 @@
-"""Public texts in clusters that users of a network need: certificates of CAs, a genesis. The clusters are only read.
+"""Read the public data that a network's users need, such as CA certificates and the genesis, from the clusters.
 
-Texts that look like a private key are never returned.
+This module never writes to a cluster, and never returns anything that looks like a private key.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from bevel_tui.tasks import gather_all
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A data key of an object in a cluster. `is_token`: it is a token for clients, which may look like a key."""
+    """A data key in an object in a cluster. `is_token` marks client tokens, which are allowed to look like keys."""
 
     cluster: str
     ref: ObjectRef
@@ -36,7 +36,7 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Published:
-    """The texts that were found, and a sentence for each missing one."""
+    """The values that were found, and an explanation for each one that is missing."""
 
     texts: Mapping[Place, str]
     missing: tuple[str, ...]
@@ -45,7 +45,10 @@ class Published:
 async def read(
     network: Network, places: Iterable[Place], kubeconfig: str | None = None, *, open_cluster: Connect = connect_client
 ) -> Published:
-    """Return the texts at these places. `missing` lists unusable clusters. Raises BevelError if no cluster can be used."""
+    """Read the values at the given places.
+
+    Unusable clusters are reported in `missing`, unless all of them are unusable, in which case BevelError is raised.
+    """
     sorted_places = sorted(set(places), key=str)
     if not sorted_places:
         return Published({}, ())
@@ -62,7 +65,7 @@ async def read(
 async def _read_text(
     access: ConnectedCluster | None, place: Place, failures: Mapping[str, BevelError]
 ) -> tuple[str, str]:
-    """Return (text, "") or ("", reason)."""
+    """Return (text, "") on success, or ("", reason) on failure."""
     if access is None:
         error = failures.get(place.cluster)
         return "", f"cluster {place.cluster} cannot be used: {error.message if error else 'it is not in the preset'}"
@@ -75,7 +78,7 @@ async def _read_text(
     try:
         content = base64.b64decode(value, validate=True) if place.ref.kind == "Secret" else value.encode()
     except ValueError:
-        return "", f"{place} is not base64"
+        return "", f"{place} is not valid base64"
     private_kind = looks_private(content)
     if private_kind and not place.is_token:
         return "", f"{place} looks like {private_kind}, so bevel-tui does not read it"

@@ -1,4 +1,4 @@
-"""Answer the questions of an observation, in all clusters at once. A failed read is an answer too."""
+"""Run an observation's queries against all clusters in parallel. Failed reads are recorded as results, not raised."""
 
 from __future__ import annotations
 
@@ -38,22 +38,22 @@ from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, JsonView, KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
-#: by the type of a question, the function that answers it. It may raise BevelError and ApiError
+#: maps each question type to the function that answers it, which may raise BevelError or ApiError
 Readers = Mapping[type, Callable[[Any], Awaitable[object]]]
 #: maximum number of parallel requests per cluster
-_AT_ONCE = 32
+_MAX_CONCURRENT_REQUESTS = 32
 _ERRORS: Mapping[int, type[BevelError]] = {403: Forbidden, 404: UnknownKind}
 
 
 def begin_observation(network: Network, clusters: Mapping[str, ConnectedCluster]) -> Running:
-    """Return a value without answers."""
+    """Return an empty observed state for the clusters."""
     listed = {cluster.name for cluster in network.clusters}
     observed = {name: _describe_cluster(access, is_former=name not in listed) for name, access in clusters.items()}
     return Running(network.name, observed, time=time.time())
 
 
 def list_first_questions(network: Network, clusters: Iterable[str], command: Command) -> Iterator[Question[Any]]:
-    """Yield what nearly every decision of this command needs."""
+    """Yield the queries that almost every decision for this command needs."""
     for name in clusters:
         yield OneObject(name, cluster_identities.SYSTEM)
         yield OneObject(name, stored_records.inventory_ref(network.name))
@@ -75,7 +75,7 @@ def list_first_questions(network: Network, clusters: Iterable[str], command: Com
 
 
 def list_namespace_questions(cluster: str, namespace: str) -> Iterator[Question[Any]]:
-    """Yield what tells whether a namespace has releases or keys."""
+    """Yield the queries that determine whether a namespace contains releases or keys."""
     yield OneObject(cluster, ObjectRef("v1", "Namespace", namespace))
     yield Releases(cluster, namespace)
     yield ObjectList(cluster, "v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
@@ -89,8 +89,10 @@ def _describe_cluster(access: ConnectedCluster, *, is_former: bool) -> ObservedC
 async def read_answers(
     questions: Iterable[Question[Any]], running: Running, clusters: Mapping[str, ConnectedCluster], readers: Readers
 ) -> Running:
-    """Return `running` with the answers to these questions, and with the clusters that a reader has connected."""
-    limits = {name: asyncio.Semaphore(_AT_ONCE) for name in clusters}
+    """Run the queries and return `running` with their results added, along with any clusters that a reader connected
+    to.
+    """
+    limits = {name: asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS) for name in clusters}
     known_clusters = set(clusters)
 
     async def ask(question: Question[Any]) -> object:
@@ -98,7 +100,7 @@ async def read_answers(
         try:
             async with limits.get(cluster) or contextlib.nullcontext():
                 reader = readers.get(type(question))
-                return await (reader(question) if reader is not None else _ask_kubernetes(question, clusters))
+                return await (reader(question) if reader is not None else _query_kubernetes(question, clusters))
         except ApiError as error:
             described = cluster_error(clusters[cluster].client if cluster in clusters else None, error)
             return _ERRORS.get(error.status, NoAnswer)(described.code, described.message, remedy=described.remedy)
@@ -113,7 +115,7 @@ async def read_answers(
     return replace(running, clusters={**running.clusters, **connected}, answers={**running.answers, **answers})
 
 
-async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, ConnectedCluster]) -> object:
+async def _query_kubernetes(question: Question[Any], clusters: Mapping[str, ConnectedCluster]) -> object:
     match question:
         case OneObject(cluster, ref):
             return await clusters[cluster].client.get(ref)
@@ -131,8 +133,9 @@ async def _ask_kubernetes(question: Question[Any], clusters: Mapping[str, Connec
         case MissingRights(cluster, needs):
             return await find_missing_rights(clusters[cluster].client, needs)
         case ImportedBundles(network):
-            from bevel_tui.clusters.state import received_bundles  # few networks have other operators
+            # Imported lazily because few networks have other operators.
+            from bevel_tui.clusters.state import received_bundles
 
             received = await received_bundles.read((access.client for access in clusters.values()), network)
             return BundleReports(frozenset(received.done), received.memory[1])
-    raise LookupError(f"no reader answers {question}")
+    raise LookupError(f"there is no reader for {question}")

@@ -1,4 +1,4 @@
-"""Revisions of Helm releases. Their list is read from labels, which spares unpacking each record."""
+"""Read the revisions of Helm releases. They are listed from their labels, to avoid unpacking every record."""
 
 from __future__ import annotations
 
@@ -14,12 +14,18 @@ from bevel_tui.records.steps import ObjectRef
 
 
 async def release_records(client: ClusterClient, namespace: str) -> dict[str, tuple[Record, ...]]:
-    """Return all releases of a namespace, read from the labels of Helm's Secrets. Raises ApiError."""
+    """Return the revisions of each release in a namespace, based on the labels of Helm's Secrets.
+
+    May raise ApiError.
+    """
     return group_revisions(await client.list("v1", "Secret", namespace, labels=HELM_RECORDS))
 
 
 async def installed_objects(client: ClusterClient, namespace: str, secret: str) -> tuple[Object, ...]:
-    """Return the objects of a release's revision, without hooks; empty if its record cannot be read. Raises ApiError."""
+    """Return the objects in a release revision, excluding hooks. May raise ApiError.
+
+    The result is empty if the revision's record is missing or invalid.
+    """
     record_secret = await client.get(ObjectRef("v1", "Secret", secret, namespace))
     try:
         return decode(record_secret).objects if record_secret else ()
@@ -28,7 +34,7 @@ async def installed_objects(client: ClusterClient, namespace: str, secret: str) 
 
 
 async def unpack_record(question: UnpackedRecord[Any]) -> object:
-    """Answer the question in another thread, so that other tasks go on."""
+    """Unpack a release record in a thread, to avoid blocking other tasks. A ValueError is returned, not raised."""
     try:
         return await asyncio.to_thread(question.unpack, question.record)
     except ValueError as error:

@@ -1,4 +1,7 @@
-"""The placement check of commands that only read, and of repairs. The others pass it in `decide`."""
+"""Check that clusters belong to the network, for read-only commands and repairs.
+
+Other commands check this in `decide`.
+"""
 
 from __future__ import annotations
 
@@ -18,14 +21,14 @@ from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running
 async def require_members(network: Network, clusters: Mapping[str, ConnectedCluster]) -> None:
     """Raise BevelError if a cluster is a copy, a former member or part of another network.
 
-    Records that cannot be read prove nothing, because these commands need no right to them.
+    Unreadable records are ignored, because these commands do not require permission to read them.
     """
     with contextlib.suppress(Forbidden, NoAnswer):
         await evaluate(_refuse_outsiders, begin_observation(network, clusters), clusters)
 
 
 async def require_member(network: str, access: ConnectedCluster) -> None:
-    """Like `require_members`, by the records of one cluster alone."""
+    """Check a single cluster like `require_members`, using only that cluster's records."""
     with contextlib.suppress(Forbidden, NoAnswer):
         await evaluate_in(access, _refuse_outsiders, network)
 

@@ -1,4 +1,4 @@
-"""Read the routes of one cluster for the checks, only in the namespaces of its endpoints and its gateway."""
+"""Read a cluster's routes for the checks. Only the namespaces of its endpoints and its gateway are searched."""
 
 from __future__ import annotations
 
@@ -17,13 +17,12 @@ from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import AddressStep, CheckStep, ObjectRef
 from bevel_tui.tasks import gather_all
 
-#: seconds for which the objects are cached, because many endpoints need them at the same moment, and again for a
-#: retry
-_FRESH = 2.0
+#: how long the objects are cached; many endpoints request them at the same moment, and again on each retry
+_CACHE_SECONDS = 2.0
 
 
 class Routes:
-    """Reads the objects of a cluster's routes. `read` returns None for a gateway without routes."""
+    """Reads a cluster's route objects. `read` returns None if the gateway does not use routes."""
 
     def __init__(self, access: ConnectedCluster, network: Network, step: CheckStep, gateway: AddressStep) -> None:
         self._access = access
@@ -36,20 +35,23 @@ class Routes:
             load_route_writer(self._type).name_gateway(network.cluster(step.cluster)) if facts.protocols else ""
         )
         namespaces = {e.service.partition(".")[2].partition(":")[0] for e in step.endpoints if e.exposed}
-        if gateway.service.kind == "Service":  # few users may list the routes beside a Gateway
+        if gateway.service.kind == "Service":  # few users can list routes in a Gateway's namespace
             namespaces.add(str(gateway.service.namespace))
         self._namespaces = sorted(namespaces)
-        self._reading = asyncio.Lock()
-        self._known: tuple[float, RouteObjects | None] | None = None
+        self._lock = asyncio.Lock()
+        self._cached: tuple[float, RouteObjects | None] | None = None
 
     async def read(self) -> RouteObjects | None:
-        """The current objects, cached for a moment. Kinds that cannot be read are left out. Raises ApiError."""
+        """Return the current route objects, omitting kinds that cannot be read. May raise ApiError.
+
+        The result is cached briefly.
+        """
         if not self._kinds:
             return None
-        async with self._reading:
-            if self._known is None or time.monotonic() - self._known[0] > _FRESH:
-                self._known = (time.monotonic(), await self._read_objects())
-            return self._known[1]
+        async with self._lock:
+            if self._cached is None or time.monotonic() - self._cached[0] > _CACHE_SECONDS:
+                self._cached = (time.monotonic(), await self._read_objects())
+            return self._cached[1]
 
     async def _read_objects(self) -> RouteObjects | None:
         kinds = (*self._kinds, *BACKENDS)
@@ -60,7 +62,10 @@ class Routes:
         return RouteObjects(self._type, objects, await self._read_certificates(objects.get("Host", ())), self._name)
 
     async def _read_certificates(self, hosts: tuple[Object, ...]) -> dict[tuple[str, str], str | None]:
-        """The tls.crt of each Host's Secret, without the Secrets that cannot be read. The key beside it is not used."""
+        """Return the tls.crt from each Host's Secret, skipping Secrets that cannot be read.
+
+        The private key is not used.
+        """
         certificates: dict[tuple[str, str], str | None] = {}
 
         async def read(namespace: str, name: str) -> None:
@@ -72,8 +77,10 @@ class Routes:
         return certificates
 
     async def _list_objects(self, api_version: str, kind: str) -> tuple[Object, ...] | None:
-        """All objects of a kind in the namespaces. None if they cannot be read, empty if the cluster does not have
-        the kind."""
+        """List the objects of a kind in all relevant namespaces.
+
+        Return None if access is denied, and an empty tuple if the cluster does not have the kind.
+        """
         items: list[Object] = []
         with suppress_status(403):
             for namespace in self._namespaces:

@@ -1,7 +1,8 @@
-"""Public facts of the certificates in a Secret: PEM, PEM with a second base64 encoding, and Java key stores (JKS).
+"""Extract public information from the certificates in a Secret.
 
-Bevel's charts use all three formats. A PKCS #12 store needs its password and is ignored. The same Secrets contain
-private keys, so the values are deleted as soon as the certificates are read.
+Bevel's charts store certificates as PEM, as PEM with a second layer of base64, and in Java keystores (JKS). PKCS #12
+stores are ignored because they need a password. The same Secrets contain private keys, so their values are discarded as
+soon as the certificates have been read.
 """
 
 from __future__ import annotations
@@ -19,8 +20,10 @@ from bevel_tui.records.snapshot import CertificateFacts
 if TYPE_CHECKING:
     from cryptography.x509 import Certificate
 
-#: types of Secrets that hold no certificate of a ledger
-_OTHERS = frozenset({"helm.sh/release.v1", "kubernetes.io/service-account-token", "kubernetes.io/dockerconfigjson"})
+#: Secret types that never hold ledger certificates
+_IGNORED_TYPES = frozenset(
+    {"helm.sh/release.v1", "kubernetes.io/service-account-token", "kubernetes.io/dockerconfigjson"}
+)
 _PEM = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 _JKS = 0xFEEDFEED
 
@@ -28,7 +31,7 @@ _JKS = 0xFEEDFEED
 def take_certificates(secret: MutableObject) -> tuple[CertificateFacts, ...]:
     """Return the certificates in a Secret, without duplicates, and remove the Secret's values from `secret`."""
     values: dict[str, str] = secret.pop("data", None) or {}
-    if secret.get("type") in _OTHERS or KubeObject(secret).annotations.get(USER_STATE) == REVOKED:
+    if secret.get("type") in _IGNORED_TYPES or KubeObject(secret).annotations.get(USER_STATE) == REVOKED:
         return ()
     meta = secret["metadata"]
     certificates = []
@@ -67,27 +70,29 @@ def _parse_certificates(content: bytes) -> Iterator[Certificate]:
 
 
 def _read_jks_certificates(store: bytes) -> Iterator[bytes]:
-    """Yield the certificates (DER) of a JKS store. Only its keys are encrypted (OpenJDK: JavaKeyStore.engineLoad)."""
-    place = 12
+    """Yield the DER certificates in a JKS keystore, where only the keys are encrypted (OpenJDK:
+    JavaKeyStore.engineLoad).
+    """
+    offset = 12
 
-    def piece(size: int) -> bytes:
-        nonlocal place
-        place += size
-        return store[place - size : place]
+    def read_bytes(size: int) -> bytes:
+        nonlocal offset
+        offset += size
+        return store[offset - size : offset]
 
-    def number(size: int = 4) -> int:
-        return int.from_bytes(piece(size), "big")
+    def read_int(size: int = 4) -> int:
+        return int.from_bytes(read_bytes(size), "big")
 
     for _ in range(min(struct.unpack(">I", store[8:12])[0], 1000) if len(store) >= 12 else 0):
-        is_key = number() == 1
-        piece(number(2))  # alias
-        piece(8)  # creation time
+        is_key = read_int() == 1
+        read_bytes(read_int(2))  # alias
+        read_bytes(8)  # creation time
         if is_key:
-            piece(number())
-        for _ in range(min(number(), 100) if is_key else 1):
-            piece(number(2))  # "X.509"
-            yield piece(number())
-        if place >= len(store):
+            read_bytes(read_int())
+        for _ in range(min(read_int(), 100) if is_key else 1):
+            read_bytes(read_int(2))  # "X.509"
+            yield read_bytes(read_int())
+        if offset >= len(store):
             return
 
 

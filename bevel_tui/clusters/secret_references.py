@@ -1,7 +1,7 @@
-"""Secret references of a plan, resolved before any change.
+"""Resolve a plan's secret references before making any change.
 
-The values stay in the memory of this process and in the requests to Kubernetes and Helm. They are never written to
-events, arguments, the environment or files of bevel-tui.
+The values exist only in this process's memory and in requests to Kubernetes and Helm. They are never written to events,
+command-line arguments, the environment or bevel-tui's files.
 """
 
 from __future__ import annotations
@@ -20,26 +20,26 @@ from bevel_tui.records.steps import DnsStep, KeysStep, ReleaseStep, SecretStep, 
 from bevel_tui.records.text import text_files
 from bevel_tui.records.trees import map_leaves
 
-#: maximum size in bytes of a file with a secret; an object of Kubernetes can hold no more
+#: maximum size of a secret file in bytes, which is the size limit of a Kubernetes object
 MAX_SIZE = text_files.MIB
-#: texts that a shell reads as one word without special characters
+#: strings that a shell reads as a single word with no special characters
 _WORD = re.compile(r"[A-Za-z0-9_.,:@%+=/~^-]+")
-#: texts that need no escaping in a URL (RFC 3986, unreserved)
+#: strings that need no escaping in a URL (RFC 3986, unreserved)
 _URL = re.compile(r"[A-Za-z0-9._~-]+")
 
 
 class Secrets:
-    """Resolved references of a plan. Use `resolve` to create it."""
+    """The resolved secret references of a plan. Create instances with `resolve`."""
 
     def __init__(self, values: Mapping[SecretValue, str]) -> None:
         self._values = values
 
     @classmethod
     def resolve(cls, steps: Iterable[Step]) -> Secrets:
-        """Resolve every reference of these steps.
+        """Resolve all the secret references in the steps.
 
-        Raises BevelError(SECRET_UNSET) that lists all missing values, or BevelError(SECRET_UNFIT) that lists all values
-        that would break a script into which a chart inserts them.
+        Raise BevelError(SECRET_UNSET) if values are missing, or BevelError(SECRET_UNFIT) if values would break a script
+        or URL that a chart inserts them into. The error lists all the affected references.
         """
         values: dict[SecretValue, str] = {}
         problems: list[str] = []
@@ -57,7 +57,7 @@ class Secrets:
             if len(problems) > 1:
                 message = f"{len(problems)} secrets referenced in the preset are not set."
             raise BevelError(Code.SECRET_UNSET, message, details=tuple(problems))
-        _refuse_unfit_values(values, first_users)
+        _refuse_unsafe_values(values, first_users)
         return cls(values)
 
     def values(self) -> tuple[str, ...]:
@@ -69,11 +69,11 @@ class Secrets:
         return self._values[reference]
 
     def fill(self, tree: object) -> Any:
-        """Return a copy of a tree of values with every reference replaced by its value."""
+        """Return a copy of `tree` with every secret reference replaced by its value."""
         return map_leaves(tree, lambda leaf: self._values[leaf] if isinstance(leaf, SecretValue) else leaf)
 
     def data(self, step: SecretStep) -> dict[str, str]:
-        """Return the ``data`` of the Secret object for `step`, in base64."""
+        """Return the base64-encoded ``data`` of the Secret for `step`."""
         plain = {key: str(self.fill(value)) for key, value in step.data}
         if step.secret_type == "kubernetes.io/dockerconfigjson":  # noqa: S105 - a type name
             plain = {".dockerconfigjson": _docker_config(plain)}
@@ -81,13 +81,13 @@ class Secrets:
 
 
 def environment_without_secrets(steps: Iterable[Step]) -> dict[str, str]:
-    """Return the environment for child processes: that of this process without the variables that hold secrets."""
+    """Return this process's environment without the variables that hold secrets, for use by child processes."""
     hidden = {reference.env for step in steps for reference in secret_references(step) if reference.env is not None}
     return {name: value for name, value in os.environ.items() if name not in hidden}
 
 
 def find_problem(env: str | None, file: str | None) -> str | None:
-    """Return the reason why a reference has no value, as a sentence; None if it has one. The value is not shown."""
+    """Return the reason why a secret reference cannot be resolved, or None if it can. The value is never included."""
     try:
         _look_up(SecretValue(env=env, file=file))
     except LookupError as error:
@@ -96,7 +96,10 @@ def find_problem(env: str | None, file: str | None) -> str | None:
 
 
 def read_secret(reference: SecretValue) -> str:
-    """Return the value of a reference that a command line names. Raises BevelError(SECRET_UNSET)."""
+    """Return the value of a secret reference given on the command line.
+
+    Raise BevelError(SECRET_UNSET) if it has none.
+    """
     try:
         return _look_up(reference)
     except LookupError as error:
@@ -118,7 +121,7 @@ def secret_references(step: Step) -> Iterator[SecretValue]:
         yield step.update.key
 
 
-def _refuse_unfit_values(values: Mapping[SecretValue, str], first_users: Mapping[SecretValue, str]) -> None:
+def _refuse_unsafe_values(values: Mapping[SecretValue, str], first_users: Mapping[SecretValue, str]) -> None:
     in_scripts = []
     in_urls = []
     for reference, value in values.items():
@@ -128,10 +131,10 @@ def _refuse_unfit_values(values: Mapping[SecretValue, str], first_users: Mapping
         elif reference.word and not _WORD.fullmatch(value):
             in_scripts.append(f"{source} (needed by {first_users[reference]})")
     if in_scripts:
-        message = "A secret contains a space or a shell special character. Bevel's charts insert the secret unescaped into a script."
+        message = "A secret contains a space or a special shell character, but Bevel's charts insert it into a script unescaped."
         raise BevelError(Code.SECRET_UNFIT, message, details=tuple(in_scripts))
     if in_urls:
-        message = "A secret contains characters other than letters, digits and .~_-. Bevel's charts insert the secret unescaped into a URL."
+        message = "A secret contains characters other than letters, digits and .~_-, but Bevel's charts insert it into a URL unescaped."
         raise BevelError(Code.SECRET_UNFIT, message, details=tuple(in_urls))
 
 

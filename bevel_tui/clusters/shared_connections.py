@@ -1,8 +1,9 @@
-"""One connection per cluster while a command observes, each with its own request cache.
+"""Share one caching connection per cluster while a command is observing.
 
-The search for a network, the rules and the comparison all read the same objects, and every request costs a round trip. Inside
-`share_connections`, `connect_client` gives them the same client, which sends each request once. The caches end with the observation:
-at the end of the block, or as soon as the command starts to change something or to wait for a change (`end_observation`).
+Finding the network, evaluating the rules and comparing state all read the same objects, and every request costs a round
+trip. Inside `share_connections`, `connect_client` returns the same client to all of them, so each request is sent only
+once. The caches are dropped at the end of the block, or as soon as the command starts making or waiting for a change
+(see `end_observation`).
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class SharedConnections:
-    """The clients of one observation, by kubeconfig files and context."""
+    """The clients for an observation, keyed by kubeconfig files and context."""
 
     def __init__(self) -> None:
         self.clients: dict[Hashable, GuardedClient] = {}
@@ -28,14 +29,14 @@ _CURRENT: ContextVar[SharedConnections | None] = ContextVar("shared_connections"
 
 
 def get_shared_connections() -> SharedConnections | None:
-    """Return the connections of the current observation, or None outside of one."""
+    """Return the current observation's connections, or None if no observation is in progress."""
     shared = _CURRENT.get()
     return None if shared is None or shared.has_ended else shared
 
 
 @contextlib.contextmanager
 def share_connections() -> Iterator[None]:
-    """Start an observation, or continue the one that the command has started. Either way, it ends with the block."""
+    """Start an observation, or join the one in progress. In both cases, the observation ends when the block exits."""
     token = _CURRENT.set(get_shared_connections() or SharedConnections())
     try:
         yield
@@ -45,7 +46,7 @@ def share_connections() -> Iterator[None]:
 
 
 def end_observation() -> None:
-    """Drop the caches for good. Call this before waiting for a change. The clients stay open for those who use them."""
+    """Drop the request caches permanently, leaving the clients open. Call this before waiting for a change."""
     shared = get_shared_connections()
     if shared is not None:
         shared.has_ended = True

@@ -1,15 +1,15 @@
-"""Control of a run by the user: pause it, retry a failed step, extend a timeout, stop it.
+"""Let the user pause or stop a run, retry a failed step, or extend a timeout.
 
-A screen creates a `RunControl` and passes it to `api.deploy`. The run is then *attended*: if steps have failed and no
-other step can run, the run is held (`run-held`) until a step is retried or the user ends the run (`finish`, `stop`).
-The run keeps its Leases meanwhile, and its total timeout does not count, as during a pause. A run without a
+A screen creates a `RunControl` and passes it to `api.deploy`, which makes the run *attended*. If steps have failed and
+no others can run, an attended run is held (`run-held`) until the user retries a step or ends the run with `finish` or
+`stop`. While it is held or paused, the run retains its Leases and its overall timeout is suspended. A run without a
 `RunControl` ends as soon as no step can run.
 
-The return value of each method shows whether it had an effect. Events report the consequences.
+The effects of each command are reported as events.
 
-A run stops in two stages, as users expect of Ctrl-C. After the first request, operations in progress are completed (a
-Helm operation, a handoff), waits end, and no new step starts. After the second request, the run ends within two
-seconds. The total timeout ends a run in the same way, but with another outcome.
+A run stops in two stages, as users expect from Ctrl+C. After the first request, operations in progress (such as a Helm
+operation or a handoff) are allowed to finish, waits are abandoned, and no new steps start. After the second, the run
+ends within two seconds. The overall timeout ends a run in the same way, but with a different outcome.
 """
 
 from __future__ import annotations
@@ -23,32 +23,32 @@ from bevel_tui.tasks import run_tasks
 
 T = TypeVar("T")
 
-#: seconds for running steps to end cleanly after the second request
+#: seconds that running steps get to finish cleanly after the second stop request
 GRACE = 1.5
 
 
 @asynccontextmanager
 async def limit_time(seconds: float) -> AsyncIterator[None]:
-    """Like `asyncio.timeout`, but the block ends without an error."""
+    """Like `asyncio.timeout`, but leave the block silently instead of raising TimeoutError."""
     with suppress(TimeoutError):
         async with asyncio.timeout(seconds):
             yield
 
 
 class Cancellation:
-    """Stop requests for a run. A signal handler or a screen sends them. Use it in one event loop only."""
+    """Tracks requests to stop a run, which come from a signal handler or a screen. Use it on a single event loop."""
 
     def __init__(self) -> None:
         self.stage = 0
-        #: set at the first request: no step starts, and waits end
+        #: set on the first request: no new steps start, and waits are abandoned
         self.stopping = asyncio.Event()
-        #: set at the second request or at the total timeout: the run ends immediately
+        #: set on the second request or when the overall timeout expires: the run ends immediately
         self.aborting = asyncio.Event()
-        #: whether the total timeout ended the run
+        #: whether the run was ended by its overall timeout
         self.expired = False
 
     def request(self) -> int:
-        """Request a stop. A second call requests an immediate one. Return the stage (1 or 2)."""
+        """Request a graceful stop, or an immediate one on the second call. Return the stage (1 or 2)."""
         self.stage = min(self.stage + 1, 2)
         self.stopping.set()
         if self.stage == 2:
@@ -56,30 +56,30 @@ class Cancellation:
         return self.stage
 
     def expire(self) -> None:
-        """Stop immediately, because the total timeout has passed."""
+        """Stop the run immediately because its overall timeout has expired."""
         self.expired = True
         self.stopping.set()
         self.aborting.set()
 
     async def unless_stopped(self, work: Awaitable[T], within: float | None = None) -> T | None:
-        """Return the result of `work`; None if a stop is requested, or `within` seconds pass, before it is done.
+        """Return the result of `work`, or None if a stop is requested or `within` seconds pass first.
 
-        `work` is then cancelled, so it must not make changes.
+        In those cases `work` is cancelled, so it must not make any changes.
         """
-        doing = asyncio.ensure_future(work)
-        async with run_tasks(doing, self.stopping.wait()) as tasks:
+        work_task = asyncio.ensure_future(work)
+        async with run_tasks(work_task, self.stopping.wait()) as tasks:
             await asyncio.wait(tasks, timeout=within, return_when=asyncio.FIRST_COMPLETED)
-            return doing.result() if doing.done() else None
+            return work_task.result() if work_task.done() else None
 
     async def pause(self, seconds: float) -> bool:
-        """Wait for some seconds, or until a stop is requested. Return whether one is requested."""
+        """Sleep for `seconds` or until a stop is requested, and return whether a stop was requested."""
         async with limit_time(seconds):
             return await self.stopping.wait()
         return False
 
 
 class ControlCommand(NamedTuple):
-    """One command of the user. `seconds` is set for ``extend`` only."""
+    """A command from the user. `seconds` is only set for ``extend``."""
 
     what: Literal["pause", "resume", "retry", "extend", "finish"]
     step: str | None = None
@@ -87,95 +87,98 @@ class ControlCommand(NamedTuple):
 
 
 class RunControl:
-    """Channel for commands from a screen to a run. Use it in one event loop only, like `Cancellation`.
+    """Carries commands from a screen to a run. Like `Cancellation`, it must be used on a single event loop.
 
-    `watched` is the step whose container logs are read every few seconds. It is None if the user has selected no step.
+    `watched` is the step whose container logs are read every few seconds, or None if the user has not selected one.
     """
 
     def __init__(self, cancel: Cancellation | None = None) -> None:
         self.cancel = cancel or Cancellation()
         self.paused = False
-        #: whether the run removes the objects that it created when it stops
+        #: whether the run should remove the objects it created when it is stopped
         self.rollback = False
         self.watched: str | None = None
         #: set when there are new commands
         self.ordered = asyncio.Event()
-        self._orders: list[ControlCommand] = []
+        self._commands: list[ControlCommand] = []
 
     def pause(self) -> None:
-        """Start no further steps. Running steps continue."""
+        """Stop starting new steps. Steps that are already running continue."""
         if not self.paused:
             self.paused = True
-            self._add_order(ControlCommand("pause"))
+            self._enqueue(ControlCommand("pause"))
 
     def resume(self) -> None:
         """Continue after a pause."""
         if self.paused:
             self.paused = False
-            self._add_order(ControlCommand("resume"))
+            self._enqueue(ControlCommand("resume"))
 
     def retry(self, step: str) -> None:
-        """Run a failed step again, and then the steps that were skipped because of it."""
-        self._add_order(ControlCommand("retry", step))
+        """Retry a failed step, followed by the steps that were skipped because of it."""
+        self._enqueue(ControlCommand("retry", step))
 
     def extend(self, step: str | None, seconds: float) -> None:
-        """Extend the timeout of a running step; None: of the whole run. Raises ValueError unless `seconds` is positive."""
+        """Extend the timeout of a running step, or of the whole run if `step` is None.
+
+        Raise ValueError unless `seconds` is positive.
+        """
         if seconds <= 0:
-            raise ValueError("a budget must be extended by more than 0 seconds")
-        self._add_order(ControlCommand("extend", step, seconds))
+            raise ValueError("a timeout must be extended by more than 0 seconds")
+        self._enqueue(ControlCommand("extend", step, seconds))
 
     def finish(self) -> None:
-        """End a held run as failed, without a retry."""
-        self._add_order(ControlCommand("finish"))
+        """End a held run as failed instead of retrying."""
+        self._enqueue(ControlCommand("finish"))
 
     def stop(self, *, rollback: bool = False) -> int:
-        """Stop the run like `Cancellation.request`. Return the stage (1 or 2).
+        """Stop the run like `Cancellation.request`, and return the stage (1 or 2).
 
-        With `rollback`, the run then removes the objects that it created, and no others. A second stop also ends the
-        removal.
+        With `rollback`, the run then removes only the objects that it created. A second stop request aborts the
+        rollback too.
         """
         if self.cancel.stage == 0:
             self.rollback = rollback
         return self.cancel.request()
 
     def taken(self) -> tuple[ControlCommand, ...]:
-        """Return the commands since the last call. Only the run calls this method."""
-        orders = tuple(self._orders)
-        self._orders.clear()
+        """Remove and return the pending commands. Only the run should call this method."""
+        commands = tuple(self._commands)
+        self._commands.clear()
         self.ordered.clear()
-        return orders
+        return commands
 
-    def _add_order(self, order: ControlCommand) -> None:
-        self._orders.append(order)
+    def _enqueue(self, command: ControlCommand) -> None:
+        self._commands.append(command)
         self.ordered.set()
 
 
 class TimeBudget:
-    """Timeout of a whole run. It can be extended, and does not count while the run is paused or held."""
+    """The overall timeout of a run. It can be extended, and is suspended while the run is paused or held."""
 
     def __init__(self, seconds: float | None, expire: Callable[[], None]) -> None:
         self._loop = asyncio.get_running_loop()
         self._expire = expire
         self._left = seconds
-        self._began = self._loop.time()
+        self._started_at = self._loop.time()
         self._handle: asyncio.TimerHandle | None = None
         self.resume()
 
     def resume(self) -> None:
         """Start or continue the countdown."""
         if self._handle is None and self._left is not None:
-            self._began = self._loop.time()
+            self._started_at = self._loop.time()
             self._handle = self._loop.call_later(self._left, self._expire)
 
     def pause(self) -> None:
-        """Interrupt the countdown until `resume`."""
+        """Pause the countdown until `resume` is called."""
         if self._handle is not None and self._left is not None:
             self._handle.cancel()
             self._handle = None
-            self._left = max(0.0, self._left - (self._loop.time() - self._began))
+            self._left = max(0.0, self._left - (self._loop.time() - self._started_at))
 
     def add(self, seconds: float) -> bool:
-        """Extend the timeout. Return False for a run without one."""
+        """Extend the timeout, or return False if the run does not have one."""
         if self._left is None:
             return False
         was_paused = self._handle is None

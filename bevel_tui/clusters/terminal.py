@@ -1,6 +1,6 @@
-"""Lets an interactive login suspend whichever view is drawing on the terminal.
+"""Let an interactive login suspend whichever view is drawing on the terminal.
 
-The module imports nothing from bevel-tui, because both views and logins use it.
+This module imports nothing from bevel-tui, because both views and logins depend on it.
 """
 
 from __future__ import annotations
@@ -9,21 +9,22 @@ import contextlib
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-#: Frees the terminal during a `with` block. Its argument cancels the login, for Ctrl+C.
+#: Releases the terminal for the duration of a `with` block. Its argument is a callback that cancels the login on
+#: Ctrl+C.
 Suspend = Callable[[Callable[[], None]], contextlib.AbstractContextManager[None]]
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class TerminalUser:
-    """A view or a protocol that uses the terminal. Without `suspend`, no login gets it."""
+    """A view or protocol that is using the terminal. If `suspend` is None, logins cannot use the terminal."""
 
     suspend: Suspend | None
-    #: whether suspending interrupts the user, so that it is only done for a login that needs a person
+    #: whether suspending disrupts the user, in which case it is only done for interactive logins
     is_full_screen: bool = True
 
 
 def keep_terminal(_give_up: Callable[[], None]) -> contextlib.AbstractContextManager[None]:
-    """The `Suspend` that changes nothing."""
+    """A `Suspend` implementation that does nothing."""
     return contextlib.nullcontext()
 
 
@@ -33,7 +34,7 @@ _users: list[TerminalUser] = []
 
 @contextlib.contextmanager
 def use_terminal(user: TerminalUser) -> Iterator[None]:
-    """Register a user of the terminal during the block."""
+    """Register `user` as using the terminal for the duration of the block."""
     _users.append(user)
     try:
         yield
@@ -42,5 +43,5 @@ def use_terminal(user: TerminalUser) -> Iterator[None]:
 
 
 def get_terminal_user() -> TerminalUser:
-    """Return the latest user of the terminal."""
+    """Return the most recently registered user of the terminal."""
     return _users[-1] if _users else _NOBODY

@@ -1,7 +1,7 @@
-"""Expansion of the claims of a running release.
+"""Expand the PersistentVolumeClaims of a running release.
 
-The claim templates of a StatefulSet are immutable. So the claims are expanded directly, and the StatefulSet is deleted
-without its pods. Helm then creates it with the new sizes, and it adopts the running pods. Every part can be repeated.
+A StatefulSet's claim templates are immutable, so the claims are expanded directly and the StatefulSet is deleted,
+orphaning its pods. Helm then recreates it with the new sizes, and it adopts the running pods. Every step is idempotent.
 """
 
 from __future__ import annotations
@@ -22,13 +22,16 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.quantities import quantity
 
 ALLOW_EXPANSION = {"allowVolumeExpansion": True}
-#: seconds between attempts while the API server's cache has not seen the change of a StorageClass
+#: seconds between retries while the API server's cache catches up with a StorageClass change
 _PAUSES = (0.2, 0.5, 1.0, 3.0)
 
 
 @dataclass(frozen=True, slots=True)
 class PlannedClaim:
-    """A claim of a planned StatefulSet: its planned `template`, and the `installed` template and `claim` if they exist."""
+    """A claim of a planned StatefulSet.
+
+    `template` is the planned claim template. `installed` and `claim` are the live template and claim, if they exist.
+    """
 
     ref: ObjectRef
     stateful_set: ObjectRef
@@ -43,36 +46,36 @@ class PlannedClaim:
 
     @property
     def is_resized(self) -> bool:
-        """Whether the running StatefulSet has another size in its template."""
+        """Whether the running StatefulSet's template has a different size than planned."""
         return self.installed is not None and quantity(get_size(self.installed)) != quantity(self.size)
 
     @property
     def must_grow(self) -> bool:
-        """Whether the plan has a new size for it that is larger than the claim."""
+        """Whether the planned size is new and is larger than the existing claim."""
         is_new_size = self.is_resized or self.installed is None
         return is_new_size and self.claim is not None and quantity(self.size) > quantity(get_size(self.claim))
 
     @property
     def size_patch(self) -> MutableObject:
-        """The merge patch that gives the claim the planned size."""
+        """The merge patch that sets the claim to the planned size."""
         return {"spec": {"resources": {"requests": {"storage": self.size}}}}
 
 
 async def read_planned_claims(
     get: Callable[[ObjectRef], Awaitable[Object | None]], step: ReleaseStep
 ) -> list[PlannedClaim]:
-    """Return the claims of a release's StatefulSets, if a preset can set their sizes. Raises the errors of `get`."""
+    """Return the claims of a release's StatefulSets, if a preset can set their sizes. Errors from `get` propagate."""
     return list_planned_claims(step, {ref: await get(ref) for ref in list_claim_refs(step)}.get)
 
 
 def list_claim_refs(step: ReleaseStep) -> list[ObjectRef]:
-    """Return the objects that `list_planned_claims` asks for."""
+    """Return references to the objects that `list_planned_claims` will look up."""
     claims = list_planned_claims(step, lambda _: None)
     return list(dict.fromkeys(ref for planned in claims for ref in (planned.stateful_set, planned.ref)))
 
 
 def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | None]) -> list[PlannedClaim]:
-    """Like `read_planned_claims`, from objects that were read before. Pure."""
+    """A pure version of `read_planned_claims`, for objects that have already been read."""
     if not any(step.chart in record.volumes for record in PLATFORMS.values()):
         return []
     claims = []
@@ -89,12 +92,15 @@ def list_planned_claims(step: ReleaseStep, get: Callable[[ObjectRef], Object | N
 
 @lru_cache(maxsize=256)
 def _render_stateful_sets(step: ReleaseStep) -> tuple[Workload, ...]:
-    """Rendering is slow, and a rule about claims is evaluated once for each round of an observation."""
+    """Render a release's StatefulSets. This is cached because it is slow and is needed in every observation round."""
     return tuple(Workload(obj) for obj in manifests(step) if obj["kind"] == "StatefulSet")
 
 
 async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> ObjectRef | None:
-    """Return the StorageClass of an existing claim if a chart of Bevel has created it without expansion. Raises ApiError."""
+    """Return the claim's StorageClass if a Bevel chart created it without volume expansion, or None.
+
+    May raise ApiError.
+    """
     name = KubeObject(planned.claim).spec.text("storageClassName")
     ref = ObjectRef("storage.k8s.io/v1", "StorageClass", name)
     with suppress_status(403):
@@ -104,7 +110,7 @@ async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> 
 
 
 def is_fixed_chart_class(storage_class: Object) -> bool:
-    """Whether a chart of Bevel has created a StorageClass, and it does not allow expansion."""
+    """Return whether a StorageClass was created by a Bevel chart and does not allow volume expansion."""
     storage_class = KubeObject(storage_class)
     release = storage_class.annotations.get("meta.helm.sh/release-name")
     is_of_chart = bool(release) and storage_class.name.endswith(f"storage-{release}")
@@ -112,7 +118,7 @@ def is_fixed_chart_class(storage_class: Object) -> bool:
 
 
 async def expand_claims(client: ClusterClient, claims: Iterable[PlannedClaim]) -> None:
-    """Expand the claims that must grow, and delete the StatefulSets with other sizes. Raises ApiError."""
+    """Expand the claims that need to grow, and delete the StatefulSets whose sizes have changed. May raise ApiError."""
     claims = tuple(claims)
     for planned in claims:
         if planned.must_grow:

@@ -1,4 +1,4 @@
-"""Waiting for the deletion of an object."""
+"""Wait for an object to be deleted."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from bevel_tui.records.steps import ObjectRef
 async def until_gone(
     client: ClusterClient, ref: ObjectRef, unless: Callable[[Object], bool] = lambda _: False
 ) -> Literal[True]:
-    """Return when an object that is being deleted is gone, or as soon as `unless` returns True for it. Raises ApiError."""
+    """Wait until a terminating object is gone, or until `unless` returns True for it. May raise ApiError."""
     async for change, obj in client.watch(ref.api_version, ref.kind, ref.namespace, fields=f"metadata.name={ref.name}"):
         if change == "SYNCED":
             if not is_being_deleted(await client.get(ref)):
-                break  # the object is gone; a new one of the same name may exist
+                break  # the object is gone, though a new one with the same name may exist
         elif obj["metadata"]["name"] == ref.name and (change == "DELETED" or unless(obj)):
             break
     return True

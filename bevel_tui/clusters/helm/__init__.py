@@ -1,1 +1,1 @@
-"""Helm: sources of charts, private copies that are prepared for an installation, and two drivers with one interface."""
+"""Helm support: chart sources, private chart copies for installation, and two interchangeable drivers."""

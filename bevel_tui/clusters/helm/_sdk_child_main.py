@@ -1,13 +1,12 @@
-"""Child process that carries out operations with the Helm SDK. bevel-tui runs this file and never imports it.
+"""The child process that runs Helm SDK operations. bevel-tui executes this file and never imports it.
 
-The process reads a JSON request from each line of stdin, writes a JSON reply to stdout, and then ends the output of this
-request on stderr with the line `END`. The line "cancel", or the end of stdin (the parent died), cancels the operation.
+The process reads one JSON request per line from stdin and writes a JSON reply to stdout. It then writes `END` to stderr
+to mark the end of that request's output. An operation is cancelled by the line "cancel", or by EOF on stdin, which
+means that the parent has died. After a failed or cancelled operation, the process exits with os._exit, because the
+SDK's goroutine would otherwise keep applying objects. To start quickly, this file imports nothing from bevel-tui.
 
-After an operation that failed or was cancelled, the process ends with os._exit, because the SDK's goroutine continues to
-apply objects after a cancelled call. To start quickly, the file imports nothing of bevel-tui.
-
-The options are passed through a private call of the SDK, because its Python arguments cover only some of them. That
-call refuses unknown keys (helm-c 0.2.2, pkg/wrapper/{install,upgrade,release_actions}.go).
+Options are passed through a private SDK function, because the public Python API exposes only some of them. That
+function rejects unknown keys (helm-c 0.2.2, pkg/wrapper/{install,upgrade,release_actions}.go).
 """
 
 from __future__ import annotations
@@ -20,13 +19,13 @@ import sys
 import threading
 from typing import Any, NoReturn
 
-#: `sdk_process.END`
+#: must match `sdk_process.END`
 END = b"\0\n"
 _PROGRAM = b"helm"
 
 
 class Input:
-    """What the parent writes: requests, and "cancel" while an operation runs."""
+    """Reads requests from the parent process, and watches for "cancel" while an operation is running."""
 
     def __init__(self) -> None:
         self.requests: queue.SimpleQueue[str] = queue.SimpleQueue()
@@ -43,22 +42,22 @@ class Input:
             self._context.cancel()
 
     def cancel_with(self, context: Any) -> None:
-        """Cancel this context of the SDK when the parent demands it, or at once if it has done so."""
+        """Register the SDK context to cancel when the parent sends "cancel". If it already has, cancel immediately."""
         self._context = context
         if self.is_cancelled:
             context.cancel()
 
 
 def main() -> NoReturn:
-    """Answer requests until one fails, is cancelled, or stdin ends."""
+    """Handle requests until one fails or is cancelled, or until stdin is closed."""
     _restore_program_name()
-    # Output of Go and C code goes to stderr, so that it cannot damage the reply on stdout.
+    # Redirect the output of Go and C code to stderr, so that it cannot corrupt the reply on stdout.
     reply_to = os.dup(1)
     os.dup2(2, 1)
     parent = Input()
     while line := parent.requests.get():
         try:
-            reply = _answer_request(json.loads(line), parent)
+            reply = _handle_request(json.loads(line), parent)
         except Exception as error:
             reply = {
                 "ok": False,
@@ -76,10 +75,11 @@ def main() -> NoReturn:
 
 
 def _restore_program_name() -> None:
-    """Make argv[0] ``helm`` again if a launcher has replaced it, as the Python builds for macOS do [cpython: Mac/Tools/pythonw.c].
+    """Reset argv[0] to ``helm`` if a launcher has replaced it, as macOS builds of Python do [cpython:
+    Mac/Tools/pythonw.c].
 
-    Helm names its field manager after argv[0], and the SDK has no option for it. Go copies the process's own arguments when
-    the library is loaded, so the C string is overwritten in place before that.
+    Helm names its field manager after argv[0], and the SDK has no option to override that. Go copies the process's
+    arguments when the library is loaded, so the C string must be overwritten in place beforehand.
     """
     program = os.fsencode(sys.orig_argv[0])
     if program.rpartition(b"/")[2] == _PROGRAM or len(program) < len(_PROGRAM):
@@ -94,7 +94,7 @@ def _restore_program_name() -> None:
         ctypes.memmove(address, _PROGRAM.ljust(len(program), b"\0"), len(program))
 
 
-def _answer_request(request: dict[str, Any], parent: Input) -> dict[str, object]:
+def _handle_request(request: dict[str, Any], parent: Input) -> dict[str, object]:
     import helm_python
     from helm_python import _native
 
@@ -107,7 +107,7 @@ def _answer_request(request: dict[str, Any], parent: Input) -> dict[str, object]
     context = helm_python.HelmContext()
     parent.cancel_with(context)
     try:
-        revision = _carry_out(_native, config, context, request)
+        revision = _run_operation(_native, config, context, request)
     except helm_python.HelmNotFoundError:
         if request["verb"] != "uninstall":
             raise
@@ -120,7 +120,7 @@ def _answer_request(request: dict[str, Any], parent: Input) -> dict[str, object]
     return {"ok": True, "revision": revision}
 
 
-def _carry_out(native: Any, config: Any, context: Any, request: dict[str, Any]) -> int | None:
+def _run_operation(native: Any, config: Any, context: Any, request: dict[str, Any]) -> int | None:
     verb = request["verb"]
     release = request["release"]
     options: dict[str, object] = {
@@ -131,7 +131,7 @@ def _carry_out(native: Any, config: Any, context: Any, request: dict[str, Any]) 
     if verb in {"install", "upgrade"}:
         if request["labels"]:
             options["labels"] = request["labels"]
-        answer = native.call_string(
+        response = native.call_string(
             f"helm_{verb}",
             config._raw(),
             context._raw(),
@@ -141,7 +141,7 @@ def _carry_out(native: Any, config: Any, context: Any, request: dict[str, Any]) 
             json.dumps(request["values"]),
             json.dumps({"namespace": request["namespace"], "hide_notes": True, **options}),
         )
-        return int(json.loads(answer)["revision"])
+        return int(json.loads(response)["revision"])
     if verb == "uninstall":
         options |= {"ignore_not_found": True, "deletion_propagation": "background"}
         native.call_string("helm_uninstall", config._raw(), release, json.dumps(options))
@@ -149,12 +149,12 @@ def _carry_out(native: Any, config: Any, context: Any, request: dict[str, Any]) 
     if request["revision"] is not None:
         options["version"] = request["revision"]
     native.call_status("helm_rollback", config._raw(), release, json.dumps(options))
-    answer = native.call_string("helm_status", config._raw(), release, None)
-    return int(json.loads(answer)["revision"])
+    response = native.call_string("helm_status", config._raw(), release, None)
+    return int(json.loads(response)["revision"])
 
 
 def _render_chart(helm_python: Any, request: dict[str, Any]) -> str:
-    """Return all CRDs and templates as one YAML stream, with their sources in comments like `helm template`."""
+    """Return all CRDs and rendered templates as one YAML stream, with "# Source:" comments as in `helm template`."""
     chart = helm_python.Chart.load(request["chart"])
     upgrade = request["upgrade"]
     rendered = chart.render(

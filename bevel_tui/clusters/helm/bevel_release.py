@@ -1,8 +1,9 @@
-"""The default source of ledger charts: the source archive of Bevel's release.
+"""Load ledger charts from their default source, the source archive of a Bevel release.
 
-Bevel's Helm repository does not have the charts of this release. GitHub does not promise the bytes of a source archive,
-so the digests cover the content of each chart, with its local subcharts. `tools/chart_digests.py` writes them to
-`bevel_release.json`. The cache holds only the charts, and they are checked again whenever they are read.
+Bevel's Helm repository does not have the charts of this release. GitHub does not guarantee that source archives stay
+byte-for-byte identical, so each digest covers the contents of one chart and its local subcharts instead.
+`tools/chart_digests.py` writes the digests to `bevel_release.json`. Only the charts are cached, and they are verified
+again every time the cache is read.
 """
 
 from __future__ import annotations
@@ -23,10 +24,10 @@ PINS_FILE = Path(__file__).with_suffix(".json")
 
 @dataclass(frozen=True, slots=True)
 class Pin:
-    """A chart of the release.
+    """The pinned version and digest of a chart in the Bevel release.
 
-    `changed_templates` is None, unless running networks may have the chart from Bevel's Helm repository. Then it lists
-    the templates that differ there, although the version is the same.
+    `changed_templates` is set only if existing networks may have installed the chart from Bevel's Helm repository. It
+    lists the templates that differ in the repository's copy, even though the version is the same.
     """
 
     version: str
@@ -36,7 +37,7 @@ class Pin:
 
 @dataclass(frozen=True, slots=True)
 class BevelRelease:
-    """A release of Bevel. `addresses` are URLs of its source archive, in the order to try them."""
+    """A Bevel release. `addresses` lists the URLs of its source archive in the order in which they are tried."""
 
     tag: str
     addresses: Sequence[str]
@@ -52,9 +53,9 @@ def load_release() -> BevelRelease:
 
 
 class BevelSource:
-    """The charts of the release, from the cache or else from a download. Several threads may call the methods at once.
+    """Provides the charts of the Bevel release, downloading them if they are not cached. Thread-safe.
 
-    `report` gets the progress of the download, as sentences.
+    `report` is called with progress messages during the download.
     """
 
     def __init__(self, cache: Cache, report: Callable[[str], None]) -> None:
@@ -67,18 +68,25 @@ class BevelSource:
         self._download_once = OnceInThreads(self._download)
 
     def is_cached(self) -> bool:
-        """Whether the cache had the charts at the first call, which takes some milliseconds. Never waits for a download."""
+        """Return whether the charts were in the cache when it was first read.
+
+        The first call takes a few milliseconds, but never waits for a download.
+        """
         return bool(self._read_cache_once())
 
     def read(self, name: str, version: str) -> Tree:
-        """Return a chart. Blocks. Raises LookupError, and BevelError(CHART_MISSING, CHART_DIFFERS) for the download."""
+        """Return a chart, blocking until it is available.
+
+        Raise LookupError if the release does not have the chart, or BevelError(CHART_MISSING or CHART_DIFFERS) if the
+        download fails.
+        """
         pin = self._release.charts.get(name)
         if pin is None or pin.version != version:
             raise LookupError(f"Bevel {self._release.tag} has no such chart")
         return (self._read_cache_once() or self._download_once())[name]
 
     def _read_cache(self) -> Mapping[str, Tree]:
-        """Return no charts if the file is missing or damaged, or if a chart differs."""
+        """Return the cached charts, or an empty mapping if the file is missing or corrupt or a digest does not match."""
         try:
             files = unpack(self._cache.read(self._file_name) or b"")
         except ValueError:
@@ -97,7 +105,7 @@ class BevelSource:
             "machine, and specify the file with --charts."
         )
         code = Code.CHART_MISSING
-        message = f"The charts of Bevel {self._release.tag} could not be downloaded."
+        message = f"The Bevel {self._release.tag} charts could not be downloaded."
         for address in self._release.addresses:
             try:
                 charts = self._read_checked(ArchiveSource(address, partial(get_with_progress, address, self._report)))
@@ -106,7 +114,7 @@ class BevelSource:
                 remedy = error.remedy or remedy
             except ValueError as error:
                 code = Code.CHART_DIFFERS
-                message = f"The download is not Bevel {self._release.tag}, and was not used."
+                message = f"The download does not match Bevel {self._release.tag}, so it was not used."
                 reasons.append(f"{address}: {error}")
             else:
                 files = {f"{name}/{path}": content for name, tree in charts.items() for path, content in tree.items()}
@@ -115,7 +123,10 @@ class BevelSource:
         raise BevelError(code, message, remedy=remedy, details=tuple(dict.fromkeys(reasons)))
 
     def _read_checked(self, archive: ArchiveSource) -> dict[str, Tree]:
-        """Raises FetchError, and ValueError for the first chart that is missing or differs."""
+        """Read all pinned charts from the archive and verify their digests.
+
+        Raise FetchError if the download fails, and ValueError if a chart is missing or does not match.
+        """
         charts: dict[str, Tree] = {}
         for name, pin in self._release.charts.items():
             try:

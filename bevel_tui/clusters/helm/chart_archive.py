@@ -1,7 +1,7 @@
-"""Charts in a gzipped tar archive, such as the source archive of a Bevel release.
+"""Read charts from a gzipped tar archive, such as the source archive of a Bevel release.
 
-The archive is unpacked into memory only. Its paths and links therefore cannot reach the file system, and an interrupted
-run leaves no files behind.
+The archive is only unpacked in memory, so its paths and links cannot affect the file system, and an interrupted run
+leaves no files behind.
 """
 
 from __future__ import annotations
@@ -28,18 +28,21 @@ Files = Mapping[str, bytes | None]
 
 
 def is_archive_url(url: str) -> bool:
-    """Whether a URL names an archive and not a Helm repository. GitHub's download host has ``/tar.gz/`` in the path."""
+    """Return whether a URL points to an archive rather than a Helm repository.
+
+    GitHub's download URLs have ``/tar.gz/`` in the path instead of a file extension.
+    """
     path = urlsplit(url).path
     return path.endswith((".tar.gz", ".tgz")) or "/tar.gz/" in path
 
 
 def unpack(data: bytes) -> Files:
-    """Return the files of an archive. Raises ValueError if it is damaged, too large, or has a path outside itself."""
+    """Return the files in an archive. Raise ValueError if it is corrupt or too large, or if a path escapes its root."""
     too_large = ValueError(f"it unpacks to more than {MAX_UNPACKED >> 20} MiB")
     files: dict[str, bytes | None] = {}
     size = 0
     try:
-        # The limit applies before tarfile reads a header, which can have any size.
+        # Enforce the limit before tarfile reads any header, because headers can be arbitrarily large.
         with gzip.GzipFile(fileobj=io.BytesIO(data)) as compressed:
             plain = compressed.read(MAX_UNPACKED + 1)
         if len(plain) > MAX_UNPACKED:
@@ -48,7 +51,7 @@ def unpack(data: bytes) -> Files:
             for member in tar:
                 if member.name.startswith("/") or ".." in member.name.split("/"):
                     raise ValueError(f"it contains {member.name!r}, which is outside the archive")
-                size += member.size  # a sparse file is larger than its bytes in the archive
+                size += member.size  # a sparse file expands beyond its size in the archive
                 if size > MAX_UNPACKED:
                     raise too_large
                 if not member.isdir():
@@ -60,9 +63,9 @@ def unpack(data: bytes) -> Files:
 
 
 class ArchiveSource:
-    """The charts in one archive, at any depth. All methods block; several threads may call them at once.
+    """Finds charts at any depth in an archive. All methods are blocking and thread-safe.
 
-    `load` returns the archive. It is called once, and may raise FetchError and OSError.
+    `load` returns the archive's bytes. It is called once, and may raise FetchError or OSError.
     """
 
     def __init__(self, place: str, load: Callable[[], bytes]) -> None:
@@ -70,19 +73,24 @@ class ArchiveSource:
         self._unpack_once = OnceInThreads(lambda: unpack(load()))
 
     def read(self, name: str, version: str) -> Tree:
-        """Return the chart with its local dependencies. Raises LookupError, FetchError, ValueError, OSError."""
+        """Return a chart with its local dependencies. May raise LookupError, FetchError, ValueError or OSError."""
         place, tree = select_chart(self._find_charts(name), name, version, "it contains no chart with that name")
         return gather(tree, partial(self._read_dependency, place))
 
     def manifest(self, path: str) -> bytes:
-        """Return a file of plain manifests, below the archive's top folder if it has one. Raises the errors of `read`."""
+        """Return the contents of a plain manifest file. Raise the same errors as `read`.
+
+        `path` may be relative to the archive's top-level folder.
+        """
         for name, content in self._unpack_once().items():
             if content is not None and path in (name, name.partition("/")[2]):
                 return content
         raise LookupError(f"it does not contain {path}")
 
     def _find_charts(self, name: str) -> Iterator[tuple[str, Tree]]:
-        """Yield the folders and packaged charts that may be the chart. A copy inside another chart comes after it."""
+        """Yield the folders and packaged charts that may be the named chart, shallowest first so that subcharts come
+        last.
+        """
         files = self._unpack_once()
         for path in sorted(files, key=lambda path: (path.count("/"), path.endswith(".tgz"), path)):
             folder, file_name = posixpath.split(path)
@@ -101,13 +109,13 @@ class ArchiveSource:
             if not path.startswith(prefix):
                 continue
             if content is None:
-                raise ValueError(f"{path} is a link or a device, which a chart in an archive cannot contain")
+                raise ValueError(f"{path} is a link or a device, which is not allowed in an archived chart")
             tree[path.removeprefix(prefix)] = content
         return tree
 
     def _read_dependency(self, place: str, dependency: Dependency) -> Tree:
         folder = posixpath.normpath(posixpath.join(place, unquote(dependency.repository.removeprefix("file://"))))
-        tree = {} if place.endswith(".tgz") else self._read_folder(folder)  # a packaged chart has its own copy
+        tree = {} if place.endswith(".tgz") else self._read_folder(folder)  # a packaged chart bundles its dependencies
         if "Chart.yaml" not in tree:
             raise LookupError(f"dependency {dependency.name} of {place} was not found at {folder}")
         return tree

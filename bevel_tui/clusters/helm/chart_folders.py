@@ -1,4 +1,4 @@
-"""Charts in a local folder: a Bevel checkout, or any folder that holds charts as folders or archives."""
+"""Read charts from a local folder, such as a Bevel checkout. The charts may be unpacked or packaged."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bevel_tui.records.chart_files import Tree, read_archive, read_folder, read_
 
 Place = TypeVar("Place", str, Path)
 
-#: where charts are searched below the given folder: in the folder itself, or at the places of a Bevel checkout
+#: where to look for charts: in the given folder itself, and in the locations that a Bevel checkout uses
 _FOLDERS = (".", "*", "charts/*", "platforms/*/charts/*")
 _ARCHIVES = ("*.tgz", "*/*.tgz", "charts/*.tgz", "platforms/*/charts/*.tgz", "platforms/*/charts/*/*.tgz")
 
@@ -22,12 +22,18 @@ _NAME = re.compile(rb"^name:[ \t]*['\"]?([A-Za-z0-9._-]+)", re.MULTILINE)
 
 
 def is_chart_named(chart_yaml: bytes, name: str) -> bool:
-    """Whether a Chart.yaml has this name. The file is not parsed, because a Bevel checkout has a hundred charts."""
+    """Return whether a Chart.yaml declares the given name.
+
+    This uses a regular expression because parsing the hundred charts in a Bevel checkout would be slow.
+    """
     return _NAME.findall(chart_yaml) == [name.encode()]
 
 
 def select_chart(candidates: Iterable[tuple[Place, Tree]], name: str, version: str, absent: str) -> tuple[Place, Tree]:
-    """Return the first chart with this name and version. Raises LookupError with the other versions, or else `absent`."""
+    """Return the first candidate with the given name and version.
+
+    If there is none, raise a LookupError that lists the other versions found, or that has `absent` as its message.
+    """
     other_versions: list[str] = []
     for place, tree in candidates:
         chart_metadata = read_metadata(tree)
@@ -40,16 +46,16 @@ def select_chart(candidates: Iterable[tuple[Place, Tree]], name: str, version: s
 
 
 class FolderSource:
-    """The charts below one folder. All methods block; call them in a thread."""
+    """Finds charts under a folder. All methods are blocking, so call them in a thread."""
 
     def __init__(self, root: Path) -> None:
         self.root = root.expanduser().absolute()
         self.label = f"path:{self.root}"
 
     def read(self, name: str, version: str) -> Tree:
-        """Return the chart with its local dependencies.
+        """Return a chart with its local dependencies.
 
-        Raises LookupError that lists other versions found, ValueError, OSError.
+        If it is not found, raise a LookupError that lists any other versions. May also raise ValueError or OSError.
         """
         if not self.root.is_dir():
             raise LookupError(f"{self.root} is not a folder")
@@ -59,14 +65,17 @@ class FolderSource:
         return gather(tree, partial(self._read_dependency, place))
 
     def manifest(self, path: str) -> bytes:
-        """Return a file of plain manifests below the root. Raises LookupError if the file does not exist, OSError."""
+        """Return the contents of a plain manifest file.
+
+        Raise LookupError if it is missing, or OSError if it is unreadable.
+        """
         file = self.root / path
         if not file.is_file():
             raise LookupError(f"{file} does not exist")
         return file.read_bytes()
 
     def _find_places(self, name: str) -> Iterator[Path]:
-        """Yield each folder and archive that may hold the chart once, the most likely first."""
+        """Yield the folders and archives that may contain the chart, most likely first."""
         for folder in self._match(_FOLDERS):
             chart = folder / "Chart.yaml"
             if chart.is_file() and is_chart_named(chart.read_bytes(), name):
@@ -74,7 +83,7 @@ class FolderSource:
         yield from (archive for archive in self._match(_ARCHIVES) if archive.name.startswith(f"{name}-"))
 
     def _match(self, patterns: tuple[str, ...]) -> Iterator[Path]:
-        """Yield each path once. A pattern is only searched when the earlier ones are used up."""
+        """Lazily yield the paths that match each pattern in turn, without duplicates."""
         yielded: set[Path] = set()
         for pattern in patterns:
             paths = {self.root} if pattern == "." else set(self.root.glob(pattern))
@@ -88,7 +97,7 @@ class FolderSource:
             raise ValueError(f"{place}: {error}") from None
 
     def _read_dependency(self, place: Path, dependency: Dependency) -> Tree:
-        """Return the chart that a ``file://`` dependency refers to. Raises LookupError."""
+        """Return the chart that a ``file://`` dependency refers to, or raise LookupError."""
         if not place.is_dir():
             raise LookupError(f"archive {place} does not contain its dependency {dependency.name}")
         folder = (place / unquote(dependency.repository.removeprefix("file://"))).resolve()

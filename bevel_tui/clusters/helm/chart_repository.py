@@ -1,4 +1,4 @@
-"""Charts of a Helm repository. Each archive is checked against the digest in the repository's index.yaml."""
+"""Download charts from a Helm repository, verifying each archive against the digest in index.yaml."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _HEX = re.compile(r"^(?:sha256:)?([0-9a-f]{64})$")
 
 
 class RepositorySource:
-    """One Helm repository. All methods block; call them in a thread. Several threads may call them at once."""
+    """A Helm repository. All methods are thread-safe and blocking, so call them in a thread."""
 
     def __init__(self, url: str, *, cache: Cache) -> None:
         self.url = url.rstrip("/") + "/"
@@ -27,20 +27,21 @@ class RepositorySource:
         self.label = f"repo:{hide_credentials(self.url).rstrip('/')}"
 
     def read(self, name: str, version: str) -> Tree:
-        """Return the chart.
+        """Return a chart from the repository.
 
-        Raises LookupError if the index does not list it, FetchError, ValueError for a damaged archive.
+        Raise LookupError if it is not in the index, FetchError if the download fails, and ValueError if the archive is
+        corrupt.
         """
         entry = self._find_entry(name, version)
         urls = entry.texts("urls")
         if not urls:
             raise ValueError(f"the index of {hide_credentials(self.url)} has no URL for {name} {version}")
         url = urljoin(self.url, urls[0])
-        stated = _HEX.match(entry.text("digest"))
-        data = self._cache.fetch(stated[1], partial(get, url)) if stated else get(url)
-        if stated and sha256(data) != stated[1]:
+        listed_digest = _HEX.match(entry.text("digest"))
+        data = self._cache.fetch(listed_digest[1], partial(get, url)) if listed_digest else get(url)
+        if listed_digest and sha256(data) != listed_digest[1]:
             raise ValueError(
-                f"{hide_credentials(url)} has digest sha256:{sha256(data)}, but the repository's index lists sha256:{stated[1]}"
+                f"{hide_credentials(url)} has digest sha256:{sha256(data)}, but the repository's index lists sha256:{listed_digest[1]}"
             )
         return read_package(data, hide_credentials(url))
 
@@ -67,7 +68,10 @@ class RepositorySource:
 
 
 def read_package(data: bytes, title: str) -> Tree:
-    """Return a packaged chart. Raises LookupError if it lacks a dependency, and ValueError with the `title`."""
+    """Unpack a packaged chart.
+
+    Raise LookupError if a dependency is missing, and ValueError (prefixed with `title`) if the archive is invalid.
+    """
     try:
         return gather(read_archive(data), _refuse_dependency)
     except ValueError as error:

@@ -1,7 +1,8 @@
-"""Chart sources, and the rule that selects the source for a release.
+"""Select the chart source for each release, and load charts from it.
 
-The command line names a source, or the preset does, or a default applies. A chart is found by its bare name and exact
-version. It is kept with its local dependencies, and a digest of all files can pin it.
+The source comes from the command line, the preset or a default, in that order. Charts are looked up by bare name and
+exact version, and are loaded together with their local dependencies. A chart can be pinned with a digest of all its
+files.
 """
 
 from __future__ import annotations
@@ -40,33 +41,34 @@ from bevel_tui.records.preset_problem import printable
 
 T = TypeVar("T")
 
-#: source of a release's chart: a named source, charts that bevel-tui generates, or the default source
+#: where a release's chart comes from: an explicit source, generated placeholders, or the default public source
 Choice = ChartSource | Literal["placeholder", "public"]
 
 
 class ChartLocation(Protocol):
-    """A place that holds charts.
+    """A location that charts can be read from.
 
-    `read` blocks. It raises LookupError if the chart is missing, FetchError, ValueError, OSError.
+    `read` is blocking. It raises LookupError if the chart is missing, and may also raise FetchError, ValueError or
+    OSError.
     """
 
-    #: the name of this source in events
+    #: identifies this source in events
     label: str
 
     def read(self, name: str, version: str) -> Tree: ...
 
 
 def parse(value: str) -> ChartSource:
-    """Parse ``--charts VALUE``: a folder, an archive (file or URL), a Helm repository or an OCI registry.
+    """Parse the value of ``--charts``: a folder, an archive (file or URL), a Helm repository or an OCI registry.
 
-    Raises BevelError(USAGE).
+    Raise BevelError(USAGE) if the value is invalid.
     """
     scheme = value.partition("://")[0] if "://" in value else ""
     if scheme in {"http", "https", "oci"}:
         try:
             parts = urlsplit(value)
         except ValueError:
-            raise BevelError(Code.USAGE, f"{printable(value)!r} is not a valid address.") from None
+            raise BevelError(Code.USAGE, f"{printable(value)!r} is not a valid URL.") from None
         if parts.username is not None or parts.password is not None:
             raise BevelError(
                 Code.USAGE,
@@ -90,15 +92,16 @@ def parse(value: str) -> ChartSource:
 
 
 def choose(*, override: ChartSource | None, preset: ChartSource | None, simulated: bool) -> Choice:
-    """Select the source from the command line, else from the preset, else by default.
+    """Return the chart source from the command line if there is one, then the preset's, then the default.
 
-    The default for a simulated cluster is a placeholder. Otherwise it is Bevel's release, or the makers of a gateway.
+    Simulated clusters default to placeholder charts. Real clusters default to the Bevel release, or to the upstream
+    chart for a gateway.
     """
     return override or preset or ("placeholder" if simulated else "public")
 
 
 def find_gateway_source(name: str) -> ChartSource | None:
-    """Return the source at which the makers of a gateway publish its chart. None if they do not."""
+    """Return the upstream source of a gateway's chart, or None if the chart is not published."""
     chart = CHARTS[name]
     if chart.oci is not None:
         return ChartSource(oci=chart.oci)
@@ -106,9 +109,9 @@ def find_gateway_source(name: str) -> ChartSource | None:
 
 
 class ChartLocator:
-    """Finds charts for one run. It opens each source once and reads each chart once.
+    """Finds the charts for a run, opening each source and reading each chart only once.
 
-    `report` gets the progress of downloads as sentences, in the thread of the event loop.
+    `report` is called on the event loop's thread with progress messages for downloads.
     """
 
     def __init__(self, *, cache: Path | None = None) -> None:
@@ -120,10 +123,11 @@ class ChartLocator:
         self._found: dict[tuple[str, str, str], asyncio.Task[SourceChart]] = {}
 
     async def find(self, name: str, version: str, where: ChartSource | Literal["public"]) -> SourceChart:
-        """Return the chart with this bare name and exact version.
+        """Return the chart with the given bare name and exact version.
 
-        Raises BevelError(CHART_MISSING) with the source and its error, or (CHART_DIFFERS) if the source's `digests`,
-        or those of Bevel's release, pin different content.
+        Raise BevelError(CHART_MISSING) if the source cannot provide it, with the source and its error in the details.
+        Raise BevelError(CHART_DIFFERS) if the chart does not match the digest pinned by the source or by the Bevel
+        release.
         """
         key = (name, version, "public" if where == "public" else where.model_dump_json())
         if key not in self._found:
@@ -138,7 +142,7 @@ class ChartLocator:
 
     def _report_from_thread(self, text: str) -> None:
         if self._loop is not None:
-            with contextlib.suppress(RuntimeError):  # the run has ended
+            with contextlib.suppress(RuntimeError):  # the event loop is already closed
                 self._loop.call_soon_threadsafe(self.report, text)
 
     def _open_default(self, name: str, version: str) -> ChartLocation:
@@ -169,7 +173,7 @@ class ChartLocator:
 
 
 async def _run_in_daemon_thread(work: Callable[[], T]) -> T:
-    """Like `asyncio.to_thread`, but after Ctrl+C the program does not wait for the end of a download."""
+    """Run `work` like `asyncio.to_thread`, but in a daemon thread so that Ctrl+C does not wait for a download."""
     result: concurrent.futures.Future[T] = concurrent.futures.Future()
     result.set_running_or_notify_cancel()
 
@@ -192,7 +196,7 @@ def _read_file(path: Path) -> bytes:
 def _read_chart(name: str, version: str, source: ChartLocation) -> SourceChart:
     try:
         if isinstance(source, FolderSource | ArchiveSource) and _is_manifest(name):
-            tree = _from_manifest(source, name, version)
+            tree = _build_from_manifest(source, name, version)
         else:
             tree = source.read(name, version)
     except (LookupError, FetchError, ValueError, OSError) as error:
@@ -215,9 +219,9 @@ def _read_chart(name: str, version: str, source: ChartLocation) -> SourceChart:
 
 
 def check_pin(chart: SourceChart, digests: Mapping[str, str]) -> None:
-    """Raise BevelError(CHART_DIFFERS) if the preset pins different content.
+    """Raise BevelError(CHART_DIFFERS) if the chart does not match the digest pinned in the preset.
 
-    Bevel has changed charts without a new version.
+    The version alone is not enough, because Bevel has changed charts without bumping it.
     """
     pinned_digest = digests.get(chart.name)
     if pinned_digest is not None and pinned_digest.removeprefix("sha256:") != chart.digest.removeprefix("sha256:"):
@@ -231,7 +235,7 @@ def _is_manifest(name: str) -> bool:
     return name in CHARTS and CHARTS[name].manifest is not None
 
 
-def _from_manifest(source: FolderSource | ArchiveSource, name: str, version: str) -> Tree:
+def _build_from_manifest(source: FolderSource | ArchiveSource, name: str, version: str) -> Tree:
     """Return a chart built from a file of plain manifests. Edge Stack publishes its CRDs only as such a file."""
     try:
         return source.read(name, version)

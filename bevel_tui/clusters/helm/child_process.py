@@ -1,4 +1,7 @@
-"""Child processes of Helm's drivers and of image builds: a clean environment, private folders, and an end that leaves no process running."""
+"""Run child processes for the Helm drivers and for image builds.
+
+Children get a clean environment and private folders, and are stopped in a way that leaves no orphans.
+"""
 
 from __future__ import annotations
 
@@ -16,16 +19,16 @@ from bevel_tui.tasks import run_tasks
 #: seconds between SIGTERM and SIGKILL
 GRACE = 5.0
 
-#: prefix of the user's Helm variables that Helm must not inherit: HELM_DRIVER, HELM_NAMESPACE, plugins...
+#: prefix of the user's variables that Helm must not inherit, such as HELM_DRIVER, HELM_NAMESPACE and plugin settings
 _DROPPED_PREFIX = "HELM_"
-#: path of a Helm library that the user has built [helm_python/_native.py]
-_KEPT = frozenset({"HELM_C_LIB"})
-#: Operation.kubeconfig names the file; Go's debug variables would change the output
+#: the path to a Helm library that the user built from source [helm_python/_native.py]
+_PRESERVED = frozenset({"HELM_C_LIB"})
+#: the kubeconfig is passed explicitly, and Go's debug variables would change the output
 _DROPPED = frozenset({"KUBECONFIG", "GODEBUG", "GOTRACEBACK"})
 
 
 _PR_SET_PDEATHSIG = 1
-#: looked up before the fork: a child must not take locks between fork and exec
+#: resolved before forking, because a child must not take locks between fork and exec
 _prctl = ctypes.CDLL(None).prctl if sys.platform == "linux" else None
 
 
@@ -34,14 +37,18 @@ def _die_with_parent() -> None:
         _prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
-#: `preexec_fn` for a child that changes clusters. The kernel kills the child when bevel-tui is killed, so that no
-#: orphan applies objects while the next run repairs. Linux only; other systems have no equivalent. The signal is sent
-#: when the thread that started the child ends, so drivers must be used from threads that live as long as the run.
+#: The `preexec_fn` for children that modify clusters. It makes the kernel kill the child when bevel-tui is killed, so
+#: that an orphan cannot keep applying objects while the next run is repairing the release. This only works on Linux.
+#: The signal is sent when the thread that started the child exits, so only use drivers from threads that last for the
+#: whole run.
 die_with_parent: Callable[[], None] | None = _die_with_parent if _prctl is not None else None
 
 
 def read_pid_namespace() -> str:
-    """Return the id of the PID namespace. Containers may share the temporary folder, but do not see each other's processes."""
+    """Return the ID of this process's PID namespace.
+
+    A PID alone is ambiguous, because containers can share a temporary folder without seeing each other's processes.
+    """
     try:
         return str(Path("/proc/self/ns/pid").stat().st_ino)
     except OSError:
@@ -49,28 +56,27 @@ def read_pid_namespace() -> str:
 
 
 def scratch_prefix() -> str:
-    """Return the prefix of this process's temporary folders.
+    """Return the name prefix for this process's temporary folders.
 
-    The prefix contains the process id, so that the next run finds and removes the folders of a killed process. They may
-    hold values, which may contain secrets.
+    The prefix includes the PID so that the next run can clean up after a killed process. This matters because the
+    folders may hold Helm values that contain secrets.
     """
     return f"bevel-tui-run-{os.getpid()}.{read_pid_namespace()}-"
 
 
 def child_environment(environ: Mapping[str, str], folder: Path) -> dict[str, str]:
-    """Return the environment for Helm: that of the caller without Helm's own settings.
+    """Return the environment to run Helm in: a copy of `environ` without the user's Helm settings.
 
-    Proxies, PATH and HOME are kept. Helm's folders become
-    private ones below `folder`. `environ` must not hold variables that presets refer to as secrets; the caller removes
-    them.
+    Proxy variables, PATH and HOME are preserved, and Helm's cache, config and data folders are moved under `folder`.
+    The caller must first remove any variables that presets use as secrets.
     """
     variables = {
         name: value
         for name, value in environ.items()
-        if name not in _DROPPED and (name in _KEPT or not name.startswith(_DROPPED_PREFIX))
+        if name not in _DROPPED and (name in _PRESERVED or not name.startswith(_DROPPED_PREFIX))
     }
     variables.update({f"HELM_{kind}_HOME": str(folder / kind.lower()) for kind in ("CACHE", "CONFIG", "DATA")})
-    # By default Helm would write its API discovery cache beside the user's kubeconfig, readable by the group.
+    # By default, Helm writes a group-readable API discovery cache next to the user's kubeconfig.
     variables["KUBECACHEDIR"] = str(folder / "kube")
     # bevel-tui parses Helm's messages, so they must be in English and without colours.
     variables.update({"NO_COLOR": "1", "LC_ALL": "C.UTF-8"})
@@ -78,7 +84,7 @@ def child_environment(environ: Mapping[str, str], folder: Path) -> dict[str, str
 
 
 def write_private(path: Path, content: bytes) -> Path:
-    """Write a file that only the current user can read (mode 0600 from its creation). Return its path."""
+    """Create a file that only the current user can read (mode 0600 from the start), and return its path."""
     handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     with os.fdopen(handle, "wb") as out:
         out.write(content)
@@ -86,7 +92,7 @@ def write_private(path: Path, content: bytes) -> Path:
 
 
 async def stop(process: asyncio.subprocess.Process, *, grace: float = GRACE) -> None:
-    """End a child process: send SIGTERM, then SIGKILL after `grace` seconds. Return when the process has ended."""
+    """Stop a child process with SIGTERM, followed by SIGKILL after `grace` seconds, and wait for it to exit."""
     if process.returncode is not None:
         return
     with contextlib.suppress(ProcessLookupError):
@@ -101,25 +107,28 @@ async def stop(process: asyncio.subprocess.Process, *, grace: float = GRACE) -> 
 
 
 def kill(process: asyncio.subprocess.Process) -> None:
-    """Send SIGKILL to a child that leads its own session, and to all processes that it started."""
+    """Send SIGKILL to a child's whole process group. The child must have been started in its own session."""
     with contextlib.suppress(ProcessLookupError, PermissionError):
         os.killpg(process.pid, signal.SIGKILL)
 
 
 async def reap(process: asyncio.subprocess.Process) -> None:
-    """Kill a child that still runs, and wait for its end even if this task is being cancelled."""
+    """Kill a child if it is still running, and wait for it to exit even if this task is being cancelled."""
     if process.returncode is None:
         kill(process)
         await asyncio.shield(asyncio.ensure_future(process.wait()))
 
 
 async def _read_lines(process: asyncio.subprocess.Process, on_line: Callable[[str], None]) -> tuple[bytes, bytes]:
-    """Like `communicate`. It reads pieces, because `readline` refuses long lines."""
+    """Collect the output like `communicate`, and call `on_line` for each line.
+
+    The output is read in chunks because `readline` fails on long lines.
+    """
     output = bytearray()
-    begun_line = b""
-    while process.stdout is not None and (piece := await process.stdout.read(1 << 16)):
-        output += piece
-        *lines, begun_line = (begun_line + piece).split(b"\n")
+    partial_line = b""
+    while process.stdout is not None and (chunk := await process.stdout.read(1 << 16)):
+        output += chunk
+        *lines, partial_line = (partial_line + chunk).split(b"\n")
         for line in lines:
             on_line(line.decode(errors="replace"))
     await process.wait()
@@ -136,11 +145,11 @@ async def run_child(
     merged: bool = False,
     on_line: Callable[[str], None] | None = None,
 ) -> tuple[int, str, str]:
-    """Run a child process to its end and return (exit code, stdout, stderr).
+    """Run a child process to completion and return (exit code, stdout, stderr).
 
-    Setting `cancel` stops the process and sets `stopped`. Raises OSError if the process cannot be started, TimeoutError
-    after `limit` seconds. With `merged`, stdout also has the lines of stderr, in their order. `on_line` needs `merged`,
-    and gets each line when it is written.
+    If the `cancel` event is set, the process is stopped and `stopped` is set. With `merged`, stderr is interleaved into
+    stdout. `on_line` requires `merged`, and is called with each line as it is written. Raise OSError if the process
+    cannot be started, and TimeoutError after `limit` seconds.
     """
     process = await asyncio.create_subprocess_exec(
         *argv,
@@ -148,17 +157,17 @@ async def run_child(
         stdout=asyncio.subprocess.PIPE,
         stderr=asyncio.subprocess.STDOUT if merged else asyncio.subprocess.PIPE,
         env=environ,
-        # Ctrl-C in the terminal reaches bevel-tui only, which then stops the child once.
+        # Ctrl+C then reaches only bevel-tui, so the child is not signalled twice.
         start_new_session=True,
         preexec_fn=die_with_parent,
     )
     reading = asyncio.create_task(process.communicate() if on_line is None else _read_lines(process, on_line))
     async with run_tasks(reading, (cancel or asyncio.Event()).wait()) as waits:
         try:
-            ended_waits, _ = await asyncio.wait(waits, timeout=limit, return_when=asyncio.FIRST_COMPLETED)
-            if not ended_waits:
+            finished, _ = await asyncio.wait(waits, timeout=limit, return_when=asyncio.FIRST_COMPLETED)
+            if not finished:
                 raise TimeoutError
-            if reading not in ended_waits:
+            if reading not in finished:
                 if stopped is not None:
                     stopped.set()
                 await stop(process)

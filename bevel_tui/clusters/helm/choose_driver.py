@@ -1,4 +1,4 @@
-"""Choice of the Helm driver: the binary on PATH, else the installed SDK, else an error."""
+"""Choose the Helm driver, preferring the binary on PATH and falling back to the SDK."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ VARIABLE = "BEVEL_TUI_HELM"
 
 
 async def choose(prefer: str | None = None, *, environ: Mapping[str, str] | None = None) -> HelmDriver:
-    """Return the driver to use.
+    """Return the Helm driver to use, or raise BevelError(HELM_MISSING).
 
-    `prefer`, or else $BEVEL_TUI_HELM, is ``cli``, ``sdk`` or the path of a binary; no other driver is then tried.
-    `environ` (default: the environment of this process) is passed to child processes and must not hold secrets of a
-    preset. Raises BevelError(HELM_MISSING).
+    `prefer` defaults to $BEVEL_TUI_HELM and can be ``cli``, ``sdk`` or the path to a binary. If it is set, no other
+    driver is tried. `environ` defaults to this process's environment. It is passed to child processes, so it must not
+    contain a preset's secrets.
     """
     from bevel_tui.clusters.helm.cli_driver import HelmCli
     from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
@@ -32,19 +32,19 @@ async def choose(prefer: str | None = None, *, environ: Mapping[str, str] | None
         return HelmWorker(environ=environ)
     if preferred not in {"", "cli"}:
         return await HelmCli.open(_absolute_path(preferred), environ=environ)
-    helm_program = shutil.which("helm", path=environ.get("PATH"))
-    refusal = BevelError(Code.HELM_MISSING, "Helm was not found on PATH.")
-    if helm_program is not None:
+    helm_binary = shutil.which("helm", path=environ.get("PATH"))
+    cli_error = BevelError(Code.HELM_MISSING, "Helm was not found on PATH.")
+    if helm_binary is not None:
         try:
-            return await HelmCli.open(_absolute_path(helm_program), environ=environ)
+            return await HelmCli.open(_absolute_path(helm_binary), environ=environ)
         except BevelError as error:
-            # The SDK is used if the `helm` on PATH is another program or too old.
-            refusal = error
+            # Fall back to the SDK if the `helm` on PATH is too old or is not Helm at all.
+            cli_error = error
     if preferred == "cli":
-        raise refusal
+        raise cli_error
     if is_available():
         return HelmWorker(environ=environ)
-    raise BevelError(Code.HELM_MISSING, refusal.message, details=("helm-python-sdk is not installed either.",))
+    raise BevelError(Code.HELM_MISSING, cli_error.message, details=("helm-python-sdk is not installed either.",))
 
 
 def _absolute_path(path: str) -> Path:

@@ -1,9 +1,9 @@
-"""Driver for the helm CLI: one child process per operation.
+"""A Helm driver that runs the helm CLI, with one child process per operation.
 
-Cancelling sends SIGTERM. During install and upgrade, Helm then marks the release ``failed`` and exits. Uninstall and
-rollback do not handle the signal: they die and leave the release ``uninstalling`` or ``pending-rollback``. A process
-that still runs after `child_process.GRACE` seconds is killed, which leaves a release pending. The engine repairs all of
-these states at the next start.
+Cancelling an operation sends SIGTERM. During an install or upgrade, Helm then marks the release ``failed`` and exits.
+Uninstall and rollback do not handle the signal, so they leave the release ``uninstalling`` or ``pending-rollback``. A
+process that is still running after `child_process.GRACE` seconds is killed, which leaves the release pending. The
+engine repairs all of these states on the next run.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_st
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
 from bevel_tui.records.errors import BevelError, Code
 
-#: oldest supported version: ``--labels`` came with 3.13, its fixes with 3.14
+#: the oldest supported version: ``--labels`` was added in 3.13 and fixed in 3.14
 OLDEST = (3, 14)
 _VERSION = re.compile(r"v?(\d+)\.(\d+)\.(\d+)\S*")
 #: the first version with ``--hide-notes``
@@ -45,7 +45,7 @@ class Version(NamedTuple):
 
 
 async def read_version(binary: Path, environ: Mapping[str, str]) -> Version:
-    """Ask a binary for its version. Raises BevelError(HELM_MISSING) if it is not Helm, or too old."""
+    """Return a Helm binary's version. Raise BevelError(HELM_MISSING) if it is too old or is not Helm."""
     with tempfile.TemporaryDirectory(prefix=scratch_prefix()) as folder:
         try:
             code, out, err = await run_child(
@@ -59,7 +59,7 @@ async def read_version(binary: Path, environ: Mapping[str, str]) -> Version:
             raise BevelError(Code.HELM_MISSING, f"{binary} did not report its version within 30 s.") from None
     match = _VERSION.search(out)
     if code != 0 or match is None:
-        raise BevelError(Code.HELM_MISSING, f"{binary} is not Helm: its output is {one_line(out or err)[:200]!r}.")
+        raise BevelError(Code.HELM_MISSING, f"{binary} is not Helm: it printed {one_line(out or err)[:200]!r}.")
     version = Version(int(match[1]), int(match[2]), int(match[3]))
     if version < OLDEST:
         raise BevelError(
@@ -69,7 +69,7 @@ async def read_version(binary: Path, environ: Mapping[str, str]) -> Version:
 
 
 class HelmCli:
-    """Runs one helm binary. Use `open` to create a driver."""
+    """The driver for a helm binary. Create instances with `open`."""
 
     def __init__(self, binary: Path, version: Version, environ: Mapping[str, str]) -> None:
         self.binary = binary
@@ -79,29 +79,31 @@ class HelmCli:
 
     @classmethod
     async def open(cls, binary: Path, *, environ: Mapping[str, str] | None = None) -> HelmCli:
-        """Return the driver for a binary.
+        """Return a driver for the binary, or raise BevelError(HELM_MISSING).
 
-        `environ` (default: the environment of this process) must not hold secrets of a preset. Raises
-        BevelError(HELM_MISSING).
+        `environ` defaults to this process's environment, and must not contain a preset's secrets.
         """
         environ = os.environ if environ is None else environ
         return cls(binary, await read_version(binary, environ), environ)
 
     async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
-        """Carry out one operation; see `HelmDriver`."""
+        """Run a Helm operation. See `HelmDriver.run`."""
         if cancel is not None and cancel.is_set():
             return NOT_STARTED
         with log_helm_call(operation) as entry, tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
             folder = Path(name)
             async with private_kubeconfig(operation, folder) as kubeconfig:
-                outcome = await self._carry_out(operation, folder, kubeconfig, cancel)
+                outcome = await self._run_operation(operation, folder, kubeconfig, cancel)
                 if outcome.ok and operation.verb == "rollback":
-                    outcome = replace(outcome, revision=await self._newest_revision(operation, folder, kubeconfig))
+                    outcome = replace(outcome, revision=await self._read_latest_revision(operation, folder, kubeconfig))
             entry.result = outcome.summary
         return outcome
 
     async def render(self, operation: HelmOperation) -> str:
-        """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
+        """Return the manifests that an install would apply, including hooks.
+
+        Raise BevelError(CHART_RENDER) on failure.
+        """
         with log_helm_call(operation, is_render=True), tempfile.TemporaryDirectory(prefix=scratch_prefix()) as name:
             folder = Path(name)
             arguments = ["template", operation.release, str(operation.chart), "--include-crds"]
@@ -114,7 +116,7 @@ class HelmCli:
                 raise describe_render_error(operation, error or one_line(err))
         return out
 
-    async def _carry_out(
+    async def _run_operation(
         self, operation: HelmOperation, folder: Path, kubeconfig: Path, cancel: asyncio.Event | None
     ) -> HelmOutcome:
         stopped = asyncio.Event()
@@ -138,7 +140,7 @@ class HelmCli:
         return HelmOutcome(ok=False, error=error, reason=reason_of(error), warnings=warnings)
 
     def _build_arguments(self, operation: HelmOperation, folder: Path, kubeconfig: Path) -> list[str]:
-        """Return the arguments after the binary. Secrets are only in the values file."""
+        """Return the command-line arguments for helm. They contain no secrets, which go in the values file."""
         verb = operation.verb
         arguments: list[str] = [verb, operation.release]
         if verb in {"install", "upgrade"}:
@@ -167,7 +169,7 @@ class HelmCli:
         # JSON is valid YAML and needs no quoting rules.
         return ["--values", str(write_private(folder / "values.json", json.dumps(operation.values).encode()))]
 
-    async def _newest_revision(self, operation: HelmOperation, folder: Path, kubeconfig: Path) -> int | None:
+    async def _read_latest_revision(self, operation: HelmOperation, folder: Path, kubeconfig: Path) -> int | None:
         """Return the revision that a rollback created. `helm rollback` does not print it."""
         arguments = ["history", operation.release, "--max", "1", "--output", "json"]
         command = [str(self.binary), *arguments, *self._cluster_arguments(operation, kubeconfig)]

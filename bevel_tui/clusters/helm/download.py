@@ -1,4 +1,4 @@
-"""Downloads of charts: over HTTPS (plain HTTP on loopback only), limited in size and time, cached by digest."""
+"""Download charts with size and time limits, and cache them by digest. HTTPS is required except on loopback."""
 
 from __future__ import annotations
 
@@ -30,21 +30,21 @@ log = logging.getLogger(__name__)
 Result = TypeVar("Result")
 
 TIMEOUT = 30.0
-#: the index.yaml of a large public repository has several MiB
+#: the index.yaml of a large public repository can be several MiB
 MAX_BYTES = 64 << 20
-#: seconds between two reports of a slow download
+#: seconds between progress reports during a slow download
 REPORT_INTERVAL = 5.0
-#: OpenSSL's X509_V_ERR codes for a chain that is self-signed, or that ends in no trusted authority
+#: OpenSSL's X509_V_ERR codes for a chain that is self-signed or has no trusted root
 _UNKNOWN_ISSUER = frozenset({2, 18, 19, 20, 21})
-#: where other tools are told about a company's certificate authority
+#: the variables that other tools use to find a corporate CA bundle
 _CA_VARIABLES = ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "PIP_CERT", "GIT_SSL_CAINFO", "NODE_EXTRA_CA_CERTS")
 
 
 class FetchError(Exception):
     """A failed download.
 
-    `status` is the HTTP status and `headers` are those of the response; None if there was no response. `remedy` is set if
-    there is better advice than to check the connection.
+    `status` and `headers` come from the HTTP response, and are None if there was no response. `remedy` is set if there
+    is more specific advice than "check the connection".
     """
 
     def __init__(
@@ -57,7 +57,7 @@ class FetchError(Exception):
 
 
 def is_allowed(url: str) -> bool:
-    """Whether a URL may be used: HTTPS for all hosts, plain HTTP for loopback only."""
+    """Return whether a URL uses HTTPS, or plain HTTP on loopback."""
     parts = urlsplit(url)
     if not parts.hostname:
         return False
@@ -65,14 +65,14 @@ def is_allowed(url: str) -> bool:
 
 
 def hide_credentials(url: str) -> str:
-    """Return a URL without the parts that may be secret: user, password and query."""
+    """Return the URL without its username, password and query string, which may be secret."""
     parts = urlsplit(url)
     host = parts.netloc.rpartition("@")[2]
     return urlunsplit((parts.scheme, host, parts.path, "", ""))
 
 
 class _Redirects(urllib.request.HTTPRedirectHandler):
-    """Follows redirects, except to plain HTTP outside loopback."""
+    """Follows redirects, except to plain HTTP on a non-loopback host."""
 
     def redirect_request(
         self, req: urllib.request.Request, fp: IO[bytes], code: int, msg: str, headers: Message, newurl: str
@@ -86,24 +86,24 @@ class _Redirects(urllib.request.HTTPRedirectHandler):
 
 
 class _Proxies(urllib.request.ProxyHandler):
-    """Uses the same proxies as Helm. It selects the proxy again after each redirect."""
+    """Selects proxies the same way as Helm, for the original request and again for each redirect."""
 
     def __init__(self, context: ssl.SSLContext) -> None:
         super().__init__({})
         self._context = context
 
     def http_open(self, req: urllib.request.Request) -> object:
-        """Open the URL through its proxy. None means a direct connection."""
-        return self._through(req, "http")
+        """Open an HTTP URL through its proxy, or return None to connect directly."""
+        return self._open_through_proxy(req, "http")
 
     def https_open(self, req: urllib.request.Request) -> object:
-        """Open the URL through its proxy.
+        """Open an HTTPS URL through its proxy.
 
-        None means a direct connection, or the proxy that is already set on the request.
+        Return None to let the default handler connect, either directly or through the proxy that is set on the request.
         """
-        return self._through(req, "https")
+        return self._open_through_proxy(req, "https")
 
-    def _through(self, req: urllib.request.Request, scheme: str) -> object:
+    def _open_through_proxy(self, req: urllib.request.Request, scheme: str) -> object:
         proxy = proxies.of_environment(req.full_url)
         if proxy is None:
             return None
@@ -117,7 +117,7 @@ class _Proxies(urllib.request.ProxyHandler):
                 else http.client.HTTPConnection(host, timeout=timeout)
             )
             dial: Any = lambda address, seconds, _: proxies.dial(proxy, *address, timeout=seconds)  # noqa: E731
-            connection._create_connection = dial  # type: ignore[attr-defined] # http.client has no other way in
+            connection._create_connection = dial  # type: ignore[attr-defined] # http.client has no public hook
             return connection
 
         return urllib.request.HTTPSHandler().do_open(connection, req)  # type: ignore[arg-type]
@@ -130,10 +130,10 @@ def get(
     authorization: str | None = None,
     progress: Callable[[int], None] | None = None,
 ) -> bytes:
-    """Return the body of a URL. Blocks; call it in a thread. Raises FetchError.
+    """Download a URL and return the body, or raise FetchError. This is blocking, so call it in a thread.
 
-    `authorization` is sent to the named host only, not to the target of a redirect (such as a storage service).
-    `progress` is called with the number of bytes so far.
+    `authorization` is sent only to the original host, not to a redirect target such as a storage service. `progress` is
+    called with the number of bytes received so far.
     """
     if not is_allowed(url):
         raise FetchError(
@@ -147,8 +147,8 @@ def get(
     context = client_context()
     opener = urllib.request.build_opener(_Proxies(context), _Redirects(), urllib.request.HTTPSHandler(context=context))
     try:
-        with log_duration(log, f"GET {hide_credentials(url)}"), opener.open(request, timeout=TIMEOUT) as answer:
-            body = _read_body(answer, progress)
+        with log_duration(log, f"GET {hide_credentials(url)}"), opener.open(request, timeout=TIMEOUT) as response:
+            body = _read_body(response, progress)
     except urllib.error.HTTPError as error:
         with contextlib.closing(error):
             raise FetchError(
@@ -157,7 +157,7 @@ def get(
                 headers=error.headers,
             ) from None
     except http.client.IncompleteRead:
-        raise FetchError(f"{hide_credentials(url)} ended the connection before the download was complete") from None
+        raise FetchError(f"{hide_credentials(url)} closed the connection before the download was complete") from None
     except (OSError, ValueError, http.client.HTTPException) as error:
         reason = error.reason if isinstance(error, urllib.error.URLError) else error
         if isinstance(reason, ssl.SSLCertVerificationError) and reason.verify_code in _UNKNOWN_ISSUER:
@@ -170,7 +170,7 @@ def get(
 
 
 def _advise_on_trust() -> str:
-    """Return the remedy for an unknown certificate authority, ready to paste if another tool is already set up for it."""
+    """Return the remedy for an unknown certificate authority, reusing another tool's CA bundle if one is configured."""
     cause = "A proxy may be inspecting TLS, or the server uses a private CA."
     current = os.environ.get("SSL_CERT_FILE")
     for variable in _CA_VARIABLES:
@@ -182,20 +182,20 @@ def _advise_on_trust() -> str:
     return f"{cause} Get its CA certificate in PEM format, and run: export SSL_CERT_FILE=/path/to/ca.pem"
 
 
-def _read_body(answer: http.client.HTTPResponse, progress: Callable[[int], None] | None) -> bytes:
-    """Read to the end, or to the first block beyond `MAX_BYTES`. Raises IncompleteRead."""
+def _read_body(response: http.client.HTTPResponse, progress: Callable[[int], None] | None) -> bytes:
+    """Read the response body, stopping once it exceeds `MAX_BYTES`. Raise IncompleteRead if it is truncated."""
     body = bytearray()
-    while len(body) <= MAX_BYTES and (block := answer.read1(1 << 16)):
+    while len(body) <= MAX_BYTES and (block := response.read1(1 << 16)):
         body += block
         if progress is not None:
             progress(len(body))
-    if answer.length and len(body) <= MAX_BYTES:
-        raise http.client.IncompleteRead(b"", answer.length)
+    if response.length and len(body) <= MAX_BYTES:
+        raise http.client.IncompleteRead(b"", response.length)
     return bytes(body)
 
 
 def get_with_progress(url: str, report: Callable[[str], None]) -> bytes:
-    """Like `get`. `report` gets a sentence at the start, and more while the download is slow."""
+    """Download a URL like `get`, calling `report` with a message at the start and periodically after that."""
     report(f"Downloading charts from {hide_credentials(url)}")
     reported_at = time.monotonic()
 
@@ -209,18 +209,21 @@ def get_with_progress(url: str, report: Callable[[str], None]) -> bytes:
 
 
 def sha256(data: bytes) -> str:
-    """Hexadecimal SHA-256."""
+    """Return the SHA-256 digest of `data` in hexadecimal."""
     return hashlib.sha256(data).hexdigest()
 
 
 class Cache:
-    """Downloaded archives. A file is replaced in one step, so several runs can share the folder."""
+    """A cache of downloaded archives. Files are replaced atomically, so concurrent runs can share the folder."""
 
     def __init__(self, folder: Path | None = None) -> None:
         self._folder = folder
 
     def fetch(self, digest: str, download: Callable[[], bytes]) -> bytes:
-        """Return the cached archive with this SHA-256, or else the download. The caller must refuse one that differs."""
+        """Return the archive with the given SHA-256 digest, downloading it if it is not cached.
+
+        A download with the wrong digest is returned but not cached, so the caller must verify the result.
+        """
         name = f"sha256-{digest}.tgz"
         data = self.read(name)
         if data is None or sha256(data) != digest:
@@ -230,7 +233,7 @@ class Cache:
         return data
 
     def read(self, name: str) -> bytes | None:
-        """Return a file, or None if it cannot be read. The caller must check the content."""
+        """Return the contents of a cached file, or None if it cannot be read. The caller must verify the contents."""
         try:
             return ((self._folder or locations.charts()) / name).read_bytes()
         except OSError:
@@ -245,7 +248,7 @@ class Cache:
 
 
 class OnceInThreads(Generic[Result]):
-    """Calls `compute` once for all threads. They all get its result or its error, so that a timeout occurs only once."""
+    """Calls `compute` once and shares its result or exception between threads, so they do not each wait for a timeout."""
 
     def __init__(self, compute: Callable[[], Result]) -> None:
         self._compute = compute

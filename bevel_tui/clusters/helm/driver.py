@@ -1,8 +1,8 @@
-"""Common interface of the two Helm drivers.
+"""The interface that both Helm drivers implement.
 
-`clusters.helm.cli_driver` runs the helm binary on PATH. `clusters.helm.sdk_driver` runs helm-python-sdk in separate
-processes. Helm never waits for objects to become ready: the engine watches them itself. Helm only waits for hooks, up to
-`hook_timeout` seconds.
+`clusters.helm.cli_driver` runs the helm binary on PATH, and `clusters.helm.sdk_driver` runs helm-python-sdk in separate
+processes. Helm never waits for objects to become ready, because the engine watches them itself. It only waits for
+hooks, for up to `hook_timeout` seconds.
 """
 
 from __future__ import annotations
@@ -26,12 +26,15 @@ Verb = Literal["install", "upgrade", "uninstall", "rollback"]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HelmOperation:
-    """One Helm operation on one release in one cluster.
+    """A Helm operation on a release in a cluster.
 
-    `kubeconfig` is the file that has the context; None means the merged files of $KUBECONFIG. `chart` is a prepared
-    chart (directory or .tgz; None for uninstall and rollback). `values` may hold secrets, so drivers pass them in a
-    private file or a pipe, never as an argument or in the environment. `labels` are set on the release record.
-    `hook_timeout` is in seconds. `keep_hooks=False` disables hooks, for the uninstall of a damaged release.
+    - `kubeconfig` is the file that contains the context, or None to use the merged files in $KUBECONFIG.
+    - `chart` is a prepared chart directory or .tgz file. It is None for uninstall and rollback.
+    - `values` may contain secrets, so drivers pass them through a private file or a pipe, never as arguments or
+      environment variables.
+    - `labels` are set on the release record.
+    - `hook_timeout` is in seconds.
+    - `keep_hooks=False` disables hooks, which is used to uninstall a broken release.
     """
 
     verb: Verb
@@ -49,14 +52,16 @@ class HelmOperation:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HelmOutcome:
-    """Result of an operation. `error` is Helm's message in one line, `reason` its classification:
+    """The result of a Helm operation.
 
-    - render: the chart or its values are wrong
-    - conflict: another owner has an object
-    - pending: another operation holds the release
+    `error` is Helm's error message on a single line, and `reason` classifies it:
+
+    - render: the chart or its values are invalid
+    - conflict: an object has a different owner
+    - pending: another operation on the release is in progress
     - hook: a hook failed or timed out
-    - silent: the cluster did not respond, or the connection was lost, so the result is unknown
-    - api: the cluster refused the request
+    - silent: the cluster did not respond or the connection was lost, so the result is unknown
+    - api: the cluster rejected the request
     - cancelled
     - killed: the Helm process died
     - other
@@ -70,7 +75,7 @@ class HelmOutcome:
 
     @property
     def summary(self) -> str:
-        """The result for the debug log. Helm's message is left out, because it may quote values."""
+        """A short result for the debug log. Helm's message is omitted because it may quote secret values."""
         return "ok" if self.ok else f"failed ({self.reason})"
 
 
@@ -78,30 +83,30 @@ NOT_STARTED = HelmOutcome(ok=False, error="cancelled before it started", reason=
 
 
 def describe_render_error(operation: HelmOperation, reason: str) -> BevelError:
-    """Return the error of `HelmDriver.render`."""
+    """Return the error that `HelmDriver.render` raises when a chart fails to render."""
     chart = Path(str(operation.chart)).name
     return BevelError(Code.CHART_RENDER, f"Chart {chart} failed to render for {operation.release}: {reason}")
 
 
 def log_helm_call(operation: HelmOperation, *, is_render: bool = False) -> AbstractContextManager[TimedAction]:
-    """Log an operation with its duration. Its values are left out, because they may hold secrets."""
+    """Log an operation and its duration. The values are omitted because they may contain secrets."""
     verb = "template" if is_render else operation.verb
     return log_duration(log, f"{operation.context}: helm {verb} {operation.namespace}/{operation.release}")
 
 
 class HelmDriver(Protocol):
-    """Interface through which the engine uses Helm."""
+    """The interface through which the engine uses Helm."""
 
     #: shown to the user, e.g. ``helm 4.3.1 (/usr/local/bin/helm)`` or ``helm-python-sdk 0.2.2 (Helm 4.2.3)``
     name: str
 
     async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
-        """Carry out one operation. Setting `cancel` stops it; no object is applied after this method has returned."""
+        """Run a Helm operation, stopping it if `cancel` is set. No objects are applied after this method returns."""
         ...
 
     async def render(self, operation: HelmOperation) -> str:
-        """Return the manifests that an install would apply, hooks included. Helm renders them without the cluster.
+        """Return the manifests that an install would apply, including hooks, without contacting the cluster.
 
-        Raises BevelError(CHART_RENDER).
+        Raise BevelError(CHART_RENDER) on failure.
         """
         ...

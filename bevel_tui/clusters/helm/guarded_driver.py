@@ -1,6 +1,6 @@
-"""The Helm driver of all runs. It refuses operations that cannot be undone unless a `Permit` is in use.
+"""The Helm driver that every run uses. It refuses irreversible operations unless a `Permit` allows them.
 
-In Bevel's charts, an installation creates missing keys, and the hooks of a removal delete them.
+Bevel's charts generate any missing keys on install, and their hooks delete the keys on uninstall.
 """
 
 from __future__ import annotations
@@ -12,14 +12,14 @@ from bevel_tui.records.kubernetes.permit import require_permit
 
 
 class GuardedDriver:
-    """Passes permitted operations to another driver."""
+    """Wraps another driver and forwards only the operations that are permitted."""
 
     def __init__(self, driver: HelmDriver) -> None:
         self._driver = driver
         self.name = driver.name
 
     async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
-        """Carry out one operation; see `HelmDriver`. Raises BevelError(DESTRUCTIVE) without a permit."""
+        """Run a Helm operation (see `HelmDriver.run`), or raise BevelError(DESTRUCTIVE) if it is not permitted."""
         require_permits(operation)
         return await self._driver.run(operation, cancel=cancel)
 
@@ -29,7 +29,7 @@ class GuardedDriver:
 
 
 def require_permits(operation: HelmOperation) -> None:
-    """Raises BevelError(DESTRUCTIVE) unless the permit in use allows all that an operation may do."""
+    """Raise BevelError(DESTRUCTIVE) unless the active permit allows everything that the operation may do."""
     subject = f"release {operation.release}"
     place = (operation.context, operation.namespace)
     if operation.verb in {"install", "upgrade", "rollback"}:

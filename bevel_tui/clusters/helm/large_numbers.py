@@ -1,4 +1,7 @@
-"""Large numbers in a chart's default values: they become text, as in the values of a plan (`platforms.common.numbers`)."""
+"""Quote large numbers in a chart's default values, so that Helm does not print them with an exponent.
+
+`platforms.common.numbers` does the same for the values in a plan.
+"""
 
 from __future__ import annotations
 
@@ -11,14 +14,14 @@ from bevel_tui.platforms.common.numbers import KUBERNETES_FIELDS, as_digits
 from bevel_tui.records.chart_files import Tree
 from bevel_tui.records.text.bounded_parsers import check_yaml
 
-#: a number that may be printed with an exponent; a file without a match need not be parsed
+#: a number that may be printed with an exponent; files without a match do not need to be parsed
 _LARGE = re.compile(rb"\d{7}|\d[eE][+-]?\d|0\.0000")
 
 
 def default_digits(tree: Tree) -> Tree:
-    """Return the chart with quotes around the large numbers in its values files, sub-charts included.
+    """Return the chart with the large numbers in its values files quoted, including those of subcharts.
 
-    Raises ValueError if a values file is not valid YAML.
+    Raise ValueError if a values file is not valid YAML.
     """
     changed_files = {
         path: _quote_numbers(path, content.decode()).encode()
@@ -41,7 +44,7 @@ def _quote_numbers(path: str, text: str) -> str:
 
 
 def _find_large_numbers(node: yaml.Node) -> Iterator[tuple[int, int, str]]:
-    """Yield (start, end, digits) of each large number below a node."""
+    """Yield (start, end, digits) for each large number under a YAML node."""
     if isinstance(node, yaml.MappingNode):
         for key, item in node.value:
             if key.value not in KUBERNETES_FIELDS:

@@ -1,7 +1,8 @@
-"""Charts of an OCI registry.
+"""Download charts from an OCI registry.
 
-The source gets an anonymous token, the manifest and the chart layer, and checks the digest. API:
-https://github.com/opencontainers/distribution-spec. Helm's media types: https://helm.sh/docs/topics/registries.
+This fetches an anonymous token, the manifest and the chart layer, and then verifies the digest. See
+https://github.com/opencontainers/distribution-spec for the API and https://helm.sh/docs/topics/registries for Helm's
+media types.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ _DIGEST = re.compile(r"^sha256:([0-9a-f]{64})$")
 
 
 class OciSource:
-    """Charts below one registry path: ``oci://host/path`` holds ``<path>/<chart>:<version>``. All methods block."""
+    """The charts at ``oci://host/path``, each stored as ``<path>/<chart>:<version>``. All methods are blocking."""
 
     def __init__(self, url: str, *, cache: Cache) -> None:
         parts = urlsplit(url)
@@ -37,21 +38,24 @@ class OciSource:
         self.label = f"oci://{self.host}/{self.path}".rstrip("/")
 
     def read(self, name: str, version: str) -> Tree:
-        """Return the chart. Raises LookupError if it does not exist, FetchError, ValueError for a damaged one."""
+        """Return a chart from the registry.
+
+        Raise LookupError if it does not exist, FetchError if the download fails, and ValueError if it is corrupt.
+        """
         repository = f"{self.path}/{name}".lstrip("/")
-        # Tags cannot contain "+". Helm replaces it with "_".
+        # Tags cannot contain "+", so Helm replaces it with "_".
         tag = version.replace("+", "_")
         title = f"{self.label}/{name}:{tag}"
-        stated = _DIGEST.match(self._find_chart_layer(repository, tag, title).text("digest"))
-        if stated is None:
+        listed_digest = _DIGEST.match(self._find_chart_layer(repository, tag, title).text("digest"))
+        if listed_digest is None:
             raise ValueError(f"{title} is not a Helm chart")
-        data = self._cache.fetch(stated[1], partial(self._get_content, repository, f"blobs/{stated[0]}"))
-        if sha256(data) != stated[1]:
-            raise ValueError(f"{title}: the layer has digest sha256:{sha256(data)}, not {stated[0]}")
+        data = self._cache.fetch(listed_digest[1], partial(self._get_content, repository, f"blobs/{listed_digest[0]}"))
+        if sha256(data) != listed_digest[1]:
+            raise ValueError(f"{title}: the layer has digest sha256:{sha256(data)}, not {listed_digest[0]}")
         return read_package(data, title)
 
     def _find_chart_layer(self, repository: str, tag: str, title: str) -> JsonView:
-        """The layer is empty if the artifact is no chart."""
+        """Return the manifest entry for the chart layer, or an empty view if the artifact is not a Helm chart."""
         try:
             manifest = json.loads(self._get_content(repository, f"manifests/{tag}", accept=_MANIFEST))
         except FetchError as error:
@@ -76,7 +80,7 @@ class OciSource:
         return get(url, headers={"Accept": accept}, authorization=f"Bearer {self._tokens[repository]}")
 
     def _get_token(self, challenge: str, repository: str) -> str:
-        """Get an anonymous token from the address in the registry's challenge. Raises FetchError."""
+        """Request an anonymous token from the URL in the registry's challenge. Raise FetchError on failure."""
         challenge_fields = dict(_CHALLENGE.findall(challenge))
         realm = challenge_fields.get("realm", "")
         if not is_allowed(realm):
@@ -86,10 +90,10 @@ class OciSource:
             "scope": challenge_fields.get("scope", f"repository:{repository}:pull"),
         }
         try:
-            answer = json.loads(get(f"{realm}?{urlencode(query)}"))
+            response = json.loads(get(f"{realm}?{urlencode(query)}"))
         except ValueError:
-            answer = None
-        token = (answer.get("token") or answer.get("access_token")) if isinstance(answer, dict) else None
+            response = None
+        token = (response.get("token") or response.get("access_token")) if isinstance(response, dict) else None
         if not token:
             raise FetchError(f"{self.host} did not return an anonymous token for {repository}", status=401)
         return str(token)

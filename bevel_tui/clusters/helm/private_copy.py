@@ -1,9 +1,10 @@
-"""Private copy of a chart for one installation: dependencies included, patched, with handed-off files in place.
+"""Build a private copy of a chart for one installation, with its dependencies, patches and handoff files.
 
-Each installation needs a new copy, because handed-off files are stored in the chart. The copy is one archive in a
-private folder that the caller removes.
+Each installation needs its own copy because the handoff files are stored inside the chart. The copy is a single archive
+in a private folder, which the caller removes.
 
-A patch that does not find the expected text stops the installation, because an unpatched chart would differ from the plan.
+If a patch does not find the text it expects, the installation stops, because an unpatched chart would not match the
+plan.
 """
 
 from __future__ import annotations
@@ -23,9 +24,9 @@ from bevel_tui.records.errors import BevelError, Code
 
 
 def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
-    """Return the chart with the named patches.
+    """Return the chart with the named patches applied.
 
-    Raises BevelError(CHART_RENDER) if a patch does not fit, KeyError if unknown.
+    Raise BevelError(CHART_RENDER) if a patch does not apply, and KeyError if a name is unknown.
     """
     patched = dict(tree)
     for name in _order_patches(names):
@@ -35,7 +36,7 @@ def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
             chart_metadata = read_metadata(tree)
             raise BevelError(
                 Code.CHART_RENDER,
-                f"Chart {chart_metadata['name']} {chart_metadata['version']} differs from what patch {name} expects: "
+                f"Chart {chart_metadata['name']} {chart_metadata['version']} does not match what patch {name} expects: "
                 f"{error}.",
                 remedy="The chart source is probably not Bevel v1.3.0.",
             ) from None
@@ -43,7 +44,10 @@ def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
 
 
 def _order_patches(names: Iterable[str]) -> list[str]:
-    """Keep the order, but put predecessors first. The pod policy is last, so that it sees the pods that others add."""
+    """Order the patches so that each follows the ones it depends on, and otherwise preserve the given order.
+
+    The pod policy goes last so that it also covers pods that other patches add.
+    """
     listed = sorted(names, key=lambda name: name == POD_POLICY)
     ordered: list[str] = []
 
@@ -60,9 +64,9 @@ def _order_patches(names: Iterable[str]) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class PreparedChart:
-    """An archive for Helm.
+    """A chart archive that is ready to pass to Helm.
 
-    `digest` is that of the source chart with its dependencies, without patches and handed-off files, so that it can be
+    `digest` covers the source chart and its dependencies, but not the patches or handoff files, so that it can be
     pinned and compared.
     """
 
@@ -77,10 +81,11 @@ class PreparedChart:
 def prepare(
     chart: SourceChart, folder: Path, *, files: Mapping[str, bytes] | None = None, patches: Sequence[str] = ()
 ) -> PreparedChart:
-    """Write the archive into `folder` (mode 0700, the run's own folder). Blocks for some milliseconds.
+    """Write the patched chart archive to `folder`, the run's private folder (mode 0700). Blocks for a few milliseconds.
 
-    `files` maps paths in the chart (``files/genesis.json``) to contents. Generated charts need no patch: their
-    manifests come from the same step. Raises BevelError(CHART_RENDER) if a patch does not fit.
+    `files` maps paths in the chart, such as ``files/genesis.json``, to their contents. Generated charts are not
+    patched, because their manifests already include the changes. Raise BevelError(CHART_RENDER) if a patch does not
+    apply.
     """
     tree = corrected_content(chart, patches)
     for path, content in (files or {}).items():
@@ -96,13 +101,15 @@ def prepare(
 
 
 def corrected_content(chart: SourceChart, patches: Sequence[str]) -> Tree:
-    """Return a chart's content as Helm gets it: patched, and with the large numbers of its default values as digits.
+    """Return a chart's files as they are passed to Helm: patched, and with large default values quoted.
 
-    Raises BevelError(CHART_RENDER) if a patch does not fit.
+    Raise BevelError(CHART_RENDER) if a patch does not apply.
     """
     try:
         tree = default_digits(normalise(chart.tree))
     except ValueError as error:
-        raise BevelError(Code.CHART_RENDER, f"Chart {chart.name} {chart.version} of {chart.source}: {error}") from None
-    is_generated = chart.is_placeholder or chart.source == "own"  # from manifests that have the changes already
+        raise BevelError(
+            Code.CHART_RENDER, f"Chart {chart.name} {chart.version} from {chart.source}: {error}"
+        ) from None
+    is_generated = chart.is_placeholder or chart.source == "own"  # generated manifests already include the changes
     return apply_patches(tree, patches) if patches and not is_generated else tree

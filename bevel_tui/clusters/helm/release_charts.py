@@ -1,8 +1,8 @@
-"""Charts of one run: finds the chart of each release step once, and prepares a copy for each installation.
+"""Find the chart for each release step in a run, and prepare a copy for each installation.
 
-The engine uses this class as its `Charts`. It selects the source per cluster, because a network may have simulated and
-real clusters, and a real cluster must never get a placeholder chart. A simulated cluster causes no download: unless a source is
-named, it gets Bevel's charts from the cache, or placeholder charts.
+This is the engine's `ChartProvider`. The source is selected per cluster, because a network can mix simulated and real
+clusters, and a real cluster must never get a placeholder chart. Unless a source is specified, nothing is downloaded for
+a simulated cluster: it gets Bevel's charts if they are cached, and placeholders otherwise.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ from bevel_tui.records.steps import ReleaseStep
 
 
 class ReleaseCharts:
-    """Charts for the release steps of a run.
+    """Provides the charts for a run's release steps.
 
-    `ledger` and `gateways` are the sources from the command line, `preset` those from the preset. `simulated` says for
-    each cluster, by name, whether it is simulated. `manifests` returns the manifests that a step's chart renders, in
-    reduced form (`plan.chart_manifests`).
+    `ledger` and `gateways` are the sources given on the command line, and `preset` holds those from the preset.
+    `simulated` maps each cluster name to whether the cluster is simulated. `manifests` returns a simplified version of
+    the manifests that a step's chart renders (see `plan.chart_manifests`).
     """
 
     def __init__(
@@ -51,7 +51,7 @@ class ReleaseCharts:
         self._patched_digests: dict[tuple[str, tuple[str, ...]], str] = {}
 
     def report_to(self, report: Callable[[str], None]) -> None:
-        """Send the progress of downloads to `report`, as sentences."""
+        """Set the callback that receives progress messages for downloads."""
         self._locator.report = report
 
     def keep_placeholders(self) -> None:
@@ -59,7 +59,7 @@ class ReleaseCharts:
         self._keeps_placeholders = True
 
     def uses_cache(self, step: ReleaseStep) -> bool:
-        """Whether a release on a simulated cluster gets Bevel's cached chart in place of a placeholder."""
+        """Return whether a release on a simulated cluster uses Bevel's cached chart instead of a placeholder."""
         if step.origin != "ledger" or self._keeps_placeholders or self._choose(step) != "placeholder":
             return False
         return step.chart in bevel_release.load_release().charts and self._locator.bevel.is_cached()
@@ -69,7 +69,7 @@ class ReleaseCharts:
         return choose(override=self._override[step.origin], preset=self._preset[step.origin], simulated=simulated)
 
     async def chart(self, step: ReleaseStep) -> SourceChart:
-        """Return the chart of a release. Raises BevelError: CHART_MISSING, CHART_DIFFERS."""
+        """Return the chart for a release. May raise BevelError(CHART_MISSING or CHART_DIFFERS)."""
         if step.origin == "own":
             return chart_of(step.chart, step.chart_version, self._manifests(step), origin="own")
         choice: Choice = "public" if self.uses_cache(step) else self._choose(step)
@@ -78,21 +78,21 @@ class ReleaseCharts:
         return await self._locator.find(step.chart, step.chart_version, choice)
 
     async def locate(self, step: ReleaseStep) -> LocatedChart:
-        """Find the chart of a release. Raises the same errors as `chart`."""
+        """Return the digest, source and version of a release's chart. Raise the same errors as `chart`."""
         chart = await self.chart(step)
         return LocatedChart(chart.digest, chart.source, chart.version, chart.is_placeholder)
 
     async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
-        """Write a private archive into `folder` (mode 0700), patched and with `files` in place. Return its path.
+        """Write a patched copy of the chart, including `files`, to the private `folder` and return the archive's path.
 
-        Raises the same errors as `chart`, and BevelError(CHART_RENDER) if a patch does not fit.
+        Raise the same errors as `chart`, or BevelError(CHART_RENDER) if a patch does not apply.
         """
         chart = await self.chart(step)
         prepared = await asyncio.to_thread(prepare, chart, folder, files=files, patches=step.patches)
         return prepared.path
 
     async def digest_patched(self, step: ReleaseStep) -> str:
-        """Return the digest of a chart with its patches. Raises the same errors as `prepare`."""
+        """Return the digest of the patched chart. Raise the same errors as `prepare`."""
         chart = await self.chart(step)
         if chart.is_placeholder or step.origin == "own" or not step.patches:
             return chart.digest
@@ -102,6 +102,6 @@ class ReleaseCharts:
         return self._patched_digests[key]
 
     async def tree(self, step: ReleaseStep) -> Mapping[str, bytes]:
-        """Return the content of the same copy by path, without handed-off files. Raises the same errors as `prepare`."""
+        """Return the files of the patched chart by path, without handoff files. Raise the same errors as `prepare`."""
         chart = await self.chart(step)
         return await asyncio.to_thread(corrected_content, chart, step.patches)

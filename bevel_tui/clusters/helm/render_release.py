@@ -1,4 +1,4 @@
-"""The objects of a planned release, as Helm renders them without a cluster. No secret is read."""
+"""Render a planned release with Helm, without contacting a cluster or reading any secrets."""
 
 from __future__ import annotations
 
@@ -13,15 +13,16 @@ from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
 from bevel_tui.records.trees import map_leaves
 
-#: plain words, because charts put values into YAML without quotes
+#: these must be plain words, because charts insert values into YAML unquoted
 SECRET = "masked"  # noqa: S105 - a name, not a secret
 UNKNOWN = "unknown"
 
 
 async def render_release(step: ReleaseStep, charts: ReleaseCharts, driver: HelmDriver) -> tuple[Object, ...]:
-    """Return the objects, hooks included. Raises BevelError for the chart.
+    """Return the objects that a release renders, including hooks. Raise BevelError if the chart is missing or invalid.
 
-    Secrets of the preset are `SECRET`, values that only a cluster knows are `UNKNOWN`, and handed-off files are empty.
+    The preset's secrets are replaced with `SECRET`, and values that come from the cluster with `UNKNOWN`. Handoff files
+    are empty.
     """
     step = replace(step, values=map_leaves(step.values, _fill_reference))
     with tempfile.TemporaryDirectory() as folder:

@@ -1,12 +1,12 @@
-"""Driver for the Helm SDK, which runs in processes of its own (`sdk_process`).
+"""A Helm driver that runs the Helm SDK in separate processes (see `sdk_process`).
 
-There are three reasons for them: after an in-process cancel the SDK continues to apply objects, a fork after the import
-hangs, and Kubernetes takes the field manager from the name of the process. The child is started as ``helm``, so that
-releases have the same field manager with both drivers.
+The SDK cannot run in-process for three reasons: it keeps applying objects after being cancelled, forking hangs once it
+has been imported, and the field manager is derived from the process name. The child is started as ``helm`` so that
+releases get the same field manager with both drivers.
 
-Install and upgrade cancel cleanly: the release is ``failed`` and no further object is applied. Uninstall and rollback
-cannot be cancelled. They are killed after `child_process.GRACE` seconds, which leaves the release ``uninstalling`` or
-``pending-rollback``, as with the CLI.
+Install and upgrade can be cancelled cleanly: the release is marked ``failed`` and no more objects are applied.
+Uninstall and rollback cannot, so they are killed after `child_process.GRACE` seconds. As with the CLI, this leaves the
+release ``uninstalling`` or ``pending-rollback``.
 """
 
 from __future__ import annotations
@@ -35,17 +35,20 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
 
 _PACKAGE = "helm-python-sdk"
-#: Helm version in each release of the SDK. To ask the SDK, it must be loaded, which takes 80 MB of memory.
+#: The Helm version in each SDK release. Querying the SDK would mean loading it, which takes 80 MB of memory.
 _HELM = {"0.2.2": "4.2.3"}
 
 
 def is_available() -> bool:
-    """Whether the SDK is installed. It is not imported, so a broken library causes an error in the first operation."""
+    """Return whether the SDK is installed. This does not import it, so a broken library only fails on first use."""
     return importlib.util.find_spec("helm_python") is not None
 
 
 class HelmWorker:
-    """Runs the SDK. `environ` (default: the environment of this process) must not hold secrets of a preset."""
+    """The driver for the Helm SDK.
+
+    `environ` defaults to this process's environment, and must not contain a preset's secrets.
+    """
 
     def __init__(self, *, environ: Mapping[str, str] | None = None) -> None:
         self._processes = SdkProcesses(dict(os.environ if environ is None else environ))
@@ -57,7 +60,7 @@ class HelmWorker:
         self.name = f"{_PACKAGE} {version}" + (f" (Helm {helm})" if helm else "")
 
     async def run(self, operation: HelmOperation, *, cancel: asyncio.Event | None = None) -> HelmOutcome:
-        """Carry out one operation; see `HelmDriver`. Raises BevelError(HELM_MISSING) if the SDK cannot be loaded."""
+        """Run a Helm operation (see `HelmDriver.run`). Raise BevelError(HELM_MISSING) if the SDK cannot be loaded."""
         if cancel is not None and cancel.is_set():
             return NOT_STARTED
         request = {
@@ -74,7 +77,7 @@ class HelmWorker:
         }
         with log_helm_call(operation) as entry:
             async with self._processes.use() as process, private_kubeconfig(operation, process.folder) as kubeconfig:
-                reply, warnings, killed = await self._ask_process(
+                reply, warnings, killed = await self._send_request(
                     process, {**request, "kubeconfig": str(kubeconfig)}, cancel
                 )
             outcome = _describe_outcome(reply, is_cancelled=cancel is not None and cancel.is_set(), is_killed=killed)
@@ -82,7 +85,10 @@ class HelmWorker:
         return replace(outcome, warnings=warnings)
 
     async def render(self, operation: HelmOperation) -> str:
-        """Return the manifests that an install would apply, hooks included. Raises BevelError(CHART_RENDER)."""
+        """Return the manifests that an install would apply, including hooks.
+
+        Raise BevelError(CHART_RENDER) on failure.
+        """
         request = {
             "verb": "render",
             "release": operation.release,
@@ -93,19 +99,19 @@ class HelmWorker:
         }
         with log_helm_call(operation, is_render=True):
             async with self._processes.use() as process:
-                reply, warnings, _ = await self._ask_process(process, request, None)
+                reply, warnings, _ = await self._send_request(process, request, None)
             if reply is None:
                 raise describe_render_error(operation, "; ".join(warnings) or "the Helm process exited unexpectedly")
             if not reply["ok"]:
                 raise describe_render_error(operation, one_line(reply["error"]))
         return reply.text("manifest")
 
-    async def _ask_process(
+    async def _send_request(
         self, process: SdkProcess, request: Mapping[str, object], cancel: asyncio.Event | None
     ) -> tuple[JsonView | None, tuple[str, ...], bool]:
-        """Send one request.
+        """Send a request to an SDK process, and return (reply, warnings, killed).
 
-        Returns (reply, or None if the process died; warnings; whether the process was killed after `cancel`).
+        The reply is None if the process died. `killed` is true if it had to be killed after `cancel` was set.
         """
         out, err, killed = await process.ask(json.dumps(request).encode() + b"\n", cancel)
         error, warnings = split_stderr(err.decode(errors="replace"))
@@ -121,7 +127,7 @@ class HelmWorker:
 
 def _describe_outcome(reply: JsonView | None, *, is_cancelled: bool, is_killed: bool) -> HelmOutcome:
     if reply is None and is_cancelled:
-        error = "killed because it did not stop after it was cancelled"
+        error = "killed because it did not stop when cancelled"
         return HelmOutcome(ok=False, error=error, reason="cancelled" if is_killed else "killed")
     if reply is None:
         return HelmOutcome(ok=False, error="the Helm process exited unexpectedly", reason="killed")
@@ -129,12 +135,12 @@ def _describe_outcome(reply: JsonView | None, *, is_cancelled: bool, is_killed: 
         return HelmOutcome(ok=True, revision=reply["revision"])
     error = one_line(reply["error"])
     return HelmOutcome(
-        ok=False, error=error, reason="cancelled" if reply.flag("cancelled") else _reason_of(reply, error)
+        ok=False, error=error, reason="cancelled" if reply.flag("cancelled") else _classify_error(reply, error)
     )
 
 
-def _reason_of(reply: JsonView, error: str) -> Reason:
-    """Return the reason of an error. The SDK's error class is used where the message alone is ambiguous."""
+def _classify_error(reply: JsonView, error: str) -> Reason:
+    """Classify an SDK error, using its exception class where the message alone is ambiguous."""
     kind = reply.get("kind")
     if kind in {"HelmChartLoadError", "HelmChartInvalidError", "HelmValuesError", "HelmRenderError"}:
         return "render"
@@ -142,6 +148,6 @@ def _reason_of(reply: JsonView, error: str) -> Reason:
     if kind == "HelmKubeError" and text_reason == "other":
         return "api"
     if kind == "HelmCancelledError" and text_reason == "other":
-        # The driver did not cancel, so the timeout for hooks expired.
+        # The driver did not cancel the operation, so the hook timeout must have expired.
         return "hook"
     return text_reason

@@ -1,7 +1,8 @@
-"""The processes in which the Helm SDK runs.
+"""Manage the processes that run the Helm SDK.
 
-The start of such a process (Python, and 80 MB of Go code) takes most of the processor time of an operation. So a process
-that has succeeded carries out the next operation, if that begins within `IDLE` seconds. Each has one operation at a time.
+Starting a process (Python plus 80 MB of Go code) accounts for most of an operation's CPU time. After a successful
+operation, the process is therefore reused if another operation starts within `IDLE` seconds. Each process runs one
+operation at a time.
 """
 
 from __future__ import annotations
@@ -18,31 +19,31 @@ from pathlib import Path
 from bevel_tui.clusters.helm.child_process import GRACE, child_environment, die_with_parent, kill, reap, scratch_prefix
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
-#: seconds until an unused process ends
+#: seconds before an idle process is stopped
 IDLE = 5.0
-#: a line on stderr after the output of one request
+#: the line on stderr that marks the end of a request's output
 END = b"\0\n"
-#: bytes; a reply holds all manifests of a chart
-_LARGEST_REPLY = 1 << 28
+#: in bytes; a reply can contain all of a chart's manifests
+_MAX_REPLY_BYTES = 1 << 28
 _MAIN = Path(__file__).with_name("_sdk_child_main.py")
 
 
 class SdkProcess:
-    """A process for operations, one after the other. `folder` is private and exists as long as the process."""
+    """A process that runs Helm operations one at a time. Its private `folder` is removed when it is stopped."""
 
     def __init__(self, process: asyncio.subprocess.Process, folder: Path) -> None:
         self.folder = folder
-        #: whether the process can carry out another operation
+        #: whether the process can run another operation
         self.is_reusable = False
         self._process = process
 
     @classmethod
     async def start(cls, environ: Mapping[str, str]) -> SdkProcess:
-        """Start a process."""
+        """Start an SDK process with a new private folder."""
         folder = Path(tempfile.mkdtemp(prefix=scratch_prefix()))
         try:
             process = await asyncio.create_subprocess_exec(
-                # The path keeps the interpreter's folder, so that Python finds the same environment (pyvenv.cfg).
+                # argv[0] stays in the interpreter's folder, so that Python finds the same environment (pyvenv.cfg).
                 str(Path(sys.executable).with_name("helm")),
                 "-P",
                 str(_MAIN),
@@ -53,7 +54,7 @@ class SdkProcess:
                 env=child_environment(environ, folder),
                 start_new_session=True,
                 preexec_fn=die_with_parent,
-                limit=_LARGEST_REPLY,
+                limit=_MAX_REPLY_BYTES,
             )
         except BaseException:
             shutil.rmtree(folder, ignore_errors=True)
@@ -61,10 +62,10 @@ class SdkProcess:
         return cls(process, folder)
 
     async def ask(self, request: bytes, cancel: asyncio.Event | None) -> tuple[bytes, bytes, bool]:
-        """Send a request, and the cancel line when `cancel` is set.
+        """Send a request and wait for the reply, cancelling the operation if `cancel` is set.
 
-        Returns the reply (incomplete if the process died), the output on stderr, and whether this function killed the
-        process because it did not stop.
+        Return the reply (incomplete if the process died), the stderr output, and whether the process had to be killed
+        because it did not stop.
         """
         stdin = self._process.stdin
         stdout = self._process.stdout
@@ -88,7 +89,7 @@ class SdkProcess:
             return reply, output, killed
 
     async def end(self) -> None:
-        """End the process and wait for it. Its folder is removed."""
+        """Kill the process, wait for it to exit, and remove its folder."""
         if self._process.stdin is not None:
             self._process.stdin.close()
         try:
@@ -98,14 +99,14 @@ class SdkProcess:
 
 
 async def _send(stdin: asyncio.StreamWriter, line: bytes) -> None:
-    # If the child has died, its output explains the cause. The write error does not.
+    # If the child has died, its output is more informative than the write error.
     with contextlib.suppress(BrokenPipeError, ConnectionResetError):
         stdin.write(line)
         await stdin.drain()
 
 
 async def _read_until_end(stderr: asyncio.StreamReader) -> bytes:
-    """Read the output of one request. If the process dies, its output ends without the last line."""
+    """Read a request's stderr output up to the `END` marker, or up to EOF if the process dies."""
     try:
         return (await stderr.readuntil(END)).removesuffix(END)
     except asyncio.IncompleteReadError as error:
@@ -113,16 +114,16 @@ async def _read_until_end(stderr: asyncio.StreamReader) -> bytes:
 
 
 class SdkProcesses:
-    """Processes with one environment, started on demand."""
+    """A pool of SDK processes that share an environment and are started on demand."""
 
     def __init__(self, environ: Mapping[str, str]) -> None:
         self._environ = environ
-        #: unused processes, each with the task that ends it
+        #: maps each idle process to the task that will stop it
         self._idle: dict[SdkProcess, asyncio.Task[None]] = {}
 
     @asynccontextmanager
     async def use(self) -> AsyncIterator[SdkProcess]:
-        """A process for one operation."""
+        """Borrow a process for one operation, reusing an idle one if possible."""
         process = self._take_idle() or await SdkProcess.start(self._environ)
         try:
             yield process
@@ -130,26 +131,26 @@ class SdkProcesses:
             await process.end()
             raise
         if process.is_reusable:
-            self._idle[process] = asyncio.create_task(self._end_later(process), name="unused Helm process")
-            await asyncio.sleep(0)  # a task that is cancelled before it begins would end nothing
+            self._idle[process] = asyncio.create_task(self._stop_when_idle(process), name="unused Helm process")
+            await asyncio.sleep(0)  # let the task start, or cancelling it would skip its cleanup
         else:
             await process.end()
 
     def _take_idle(self) -> SdkProcess | None:
-        """Return an unused process of this event loop, or None."""
+        """Take an idle process that belongs to the current event loop, or return None if there is none."""
         loop = asyncio.get_running_loop()
-        for process, ending in list(self._idle.items()):
-            if ending.get_loop() is loop and not ending.done():
+        for process, stop_task in list(self._idle.items()):
+            if stop_task.get_loop() is loop and not stop_task.done():
                 del self._idle[process]
                 process.is_reusable = False
-                ending.cancel()
+                stop_task.cancel()
                 return process
         return None
 
-    async def _end_later(self, process: SdkProcess) -> None:
+    async def _stop_when_idle(self, process: SdkProcess) -> None:
         try:
             await asyncio.sleep(IDLE)
         finally:
-            # the task is also cancelled when the event loop ends
+            # This also runs when the event loop shuts down and cancels the task.
             if self._idle.pop(process, None) is not None:
                 await process.end()

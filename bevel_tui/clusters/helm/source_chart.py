@@ -1,4 +1,4 @@
-"""The chart of a release as its source has it."""
+"""A chart as it was read from its source, before patching."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""Dependencies of charts. Each ``file://`` dependency is copied into the chart, one level deep.
+"""Resolve chart dependencies by copying each ``file://`` dependency into the chart, one level deep.
 
-Dependencies of sub-charts must stay out: besu-tessera-node and others list bevel-storageclass, and a recursive copy
-would render the same StorageClass again for each sub-chart. Remote dependencies (of dscp-node) are removed: they are
-disabled by default and would need a download during the installation.
+Dependencies of subcharts must be left out: besu-tessera-node and others depend on bevel-storageclass, so a recursive
+copy would render the same StorageClass once per subchart. Remote dependencies (in dscp-node) are removed, because they
+are disabled by default and would require a download at install time.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from bevel_tui.records.chart_files import Tree, dump_yaml, load_yaml, read_archi
 
 @dataclass(frozen=True, slots=True)
 class Dependency:
-    """One entry of a chart's dependencies. `raw` is the whole entry (alias, condition, tags...)."""
+    """An entry in a chart's dependency list. `raw` is the complete entry, including its alias, condition and tags."""
 
     name: str
     repository: str
@@ -30,9 +30,9 @@ class Dependency:
 
 
 def dependencies(tree: Mapping[str, bytes]) -> tuple[Dependency, ...]:
-    """Return a chart's dependencies from both Chart.yaml and requirements.yaml. Bevel uses both.
+    """Return a chart's dependencies from Chart.yaml and requirements.yaml, since Bevel uses both.
 
-    Raises ValueError if one of the files is not valid YAML.
+    Raise ValueError if either file is not valid YAML.
     """
     chart_dependencies: list[Dependency] = []
     for path in ("Chart.yaml", "requirements.yaml"):
@@ -48,9 +48,9 @@ def dependencies(tree: Mapping[str, bytes]) -> tuple[Dependency, ...]:
 
 
 def gather(tree: Tree, find: Callable[[Dependency], Tree]) -> Tree:
-    """Return the chart with its local dependencies, each as in its source.
+    """Return the chart with unmodified copies of its local dependencies added under charts/.
 
-    `find` returns the chart of a dependency. If `find` raises LookupError, the copy in a packaged chart is used.
+    `find` returns a dependency's chart. If it raises LookupError, the copy bundled with the chart is used instead.
     """
     gathered = dict(tree)
     for dependency in dependencies(tree):
@@ -75,7 +75,7 @@ def gather(tree: Tree, find: Callable[[Dependency], Tree]) -> Tree:
 
 
 def normalise(tree: Mapping[str, bytes]) -> Tree:
-    """Return a gathered chart as Helm gets it: one level of dependencies, no remote ones, no lock files."""
+    """Prepare the result of `gather` for Helm by removing nested dependencies, remote dependencies and lock files."""
     declared = dependencies(tree)
     present = [dict(dependency.raw) for dependency in declared if _has_dependency(tree, dependency.name)]
     flat = _flatten(tree, {dependency.name for dependency in declared if dependency.is_local})
@@ -93,7 +93,7 @@ def normalise(tree: Mapping[str, bytes]) -> Tree:
 
 
 def _flatten(tree: Mapping[str, bytes], subcharts: set[str]) -> Tree:
-    """Remove the lock files, and the dependencies of these subcharts."""
+    """Return the chart without its lock files and without the dependencies of the given subcharts."""
     locks = {"Chart.lock", "requirements.lock"}
     flat: Tree = {}
     for path, content in tree.items():
@@ -115,7 +115,7 @@ def _has_dependency(tree: Mapping[str, bytes], name: str) -> bool:
 
 
 def _with_dependencies(chart_yaml: bytes, dependencies: Iterable[Mapping[str, object]]) -> bytes:
-    """Return Chart.yaml with other dependencies. The bytes stay the same if nothing changes."""
+    """Return Chart.yaml with its dependency list replaced. If the list is unchanged, return the original bytes."""
     document = load_yaml(chart_yaml)
     entries = [dict(entry) for entry in dependencies]
     if (document.get("dependencies") or []) == entries:

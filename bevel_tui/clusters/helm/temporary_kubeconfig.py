@@ -1,8 +1,9 @@
-"""Private kubeconfig with one context for a Helm operation, so that Helm uses the same connection as bevel-tui.
+"""Write a private, single-context kubeconfig for each Helm operation, so that Helm connects the same way as bevel-tui.
 
-Helm never runs the user's credential plugin: it has no terminal, and each process would begin a login of its own. A
-fixed token could expire while Helm waits for a hook. So Helm gets a plugin of ours, which asks this process through two
-named pipes. The credential thus reaches no file. The kubeconfig is removed when the operation ends.
+Helm must not run the user's credential plugin, because it has no terminal and each process would start its own login. A
+static token would not work either, because it could expire while Helm waits for a hook. Instead, Helm gets a small
+plugin that requests the credential from this process over two named pipes, so the credential is never written to disk.
+The kubeconfig is removed when the operation finishes.
 """
 
 from __future__ import annotations
@@ -28,15 +29,15 @@ from bevel_tui.tasks import run_tasks
 
 _VERSION = "client.authentication.k8s.io/v1"
 _IMPERSONATION = ("as", "as-uid", "as-groups", "as-user-extra")
-#: Helm's plugin. An empty line means that the login has failed.
-_ASK = "import sys; print(file=open(sys.argv[1], 'w'), flush=True); a = open(sys.argv[2]).readline(); print(a); sys.exit(len(a) < 2)"
+#: The credential plugin that Helm runs. An empty response means that the login failed.
+_PLUGIN_SCRIPT = "import sys; print(file=open(sys.argv[1], 'w'), flush=True); a = open(sys.argv[2]).readline(); print(a); sys.exit(len(a) < 2)"
 
 
 @contextlib.asynccontextmanager
 async def private_kubeconfig(operation: HelmOperation, folder: Path) -> AsyncIterator[Path]:
-    """Write the kubeconfig for one operation into a private `folder` and yield its path.
+    """Write the kubeconfig for an operation to the private `folder`, and yield its path.
 
-    If the context cannot be used, Helm gets the user's file itself and reports the error.
+    If the context is unusable, yield the user's own kubeconfig instead, so that Helm reports the error.
     """
     explicit = None if operation.kubeconfig is None else str(operation.kubeconfig)
     try:
@@ -64,41 +65,48 @@ async def private_kubeconfig(operation: HelmOperation, folder: Path) -> AsyncIte
 
 @contextlib.asynccontextmanager
 async def _serve_credentials(credentials: Credentials, folder: Path) -> AsyncIterator[dict[str, object]]:
-    """Yield the `exec` section of a plugin that gets its answers from here."""
-    # client-go keeps a plugin's answer by its arguments, and a process of the SDK serves several contexts
+    """Serve credentials over named pipes, and yield the kubeconfig `exec` section for a plugin that fetches them."""
+    # The names must be unique: client-go caches credentials by plugin arguments, and an SDK process serves several
+    # contexts.
     paths = [folder / f"{name}-{secrets.token_hex(4)}" for name in ("questions", "answers")]
     loop = asyncio.get_running_loop()
-    questions = asyncio.StreamReader()
+    requests = asyncio.StreamReader()
     async with contextlib.AsyncExitStack() as stack:
         for path in paths:
             os.mkfifo(path, 0o600)
             stack.callback(path.unlink, missing_ok=True)
-        # a pipe that is open in both directions opens at once, and outlives each run of the plugin
-        asked, answered = (stack.enter_context(path.open("r+b", buffering=0)) for path in paths)
-        reading, _ = await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(questions), asked)
+        # A pipe opened for both reading and writing opens without blocking, and stays open between runs of the plugin.
+        request_pipe, response_pipe = (stack.enter_context(path.open("r+b", buffering=0)) for path in paths)
+        reading, _ = await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(requests), request_pipe)
         stack.callback(reading.close)
-        await stack.enter_async_context(run_tasks(_answer(questions, answered, credentials)))
-        arguments = ["-I", "-S", "-c", _ASK, *map(str, paths)]
+        await stack.enter_async_context(run_tasks(_respond_to_plugin(requests, response_pipe, credentials)))
+        arguments = ["-I", "-S", "-c", _PLUGIN_SCRIPT, *map(str, paths)]
         yield {"apiVersion": _VERSION, "command": sys.executable, "args": arguments, "interactiveMode": "Never"}
 
 
-async def _answer(questions: asyncio.StreamReader, answers: BinaryIO, credentials: Credentials) -> None:
-    given = None
-    ends = 0
-    while await questions.readline():
+async def _respond_to_plugin(requests: asyncio.StreamReader, responses: BinaryIO, credentials: Credentials) -> None:
+    credential = None
+    expires_at = 0
+    while await requests.readline():
         try:
-            # client-go asks again before the expiry only after a server has refused the credential
-            given = await credentials.get(refused=given if time.time() < ends else None)
+            # client-go only repeats the request before expiry if a server has rejected the credential.
+            credential = await credentials.get(refused=credential if time.time() < expires_at else None)
         except BevelError:
-            answers.write(b"\n")
+            responses.write(b"\n")
             continue
-        ends = int(min(given.expires if credentials.login is None else credentials.login.due, time.time() + 3600))
-        answers.write(f"{_render_credential(given, ends)}\n".encode())  # the plugin is reading, so this does not wait
+        expires_at = int(
+            min(credential.expires if credentials.login is None else credentials.login.due, time.time() + 3600)
+        )
+        # This does not block, because the plugin is reading.
+        responses.write(f"{_render_credential(credential, expires_at)}\n".encode())
 
 
-def _render_credential(credential: Credential, ends: int) -> str:
-    """Return an ExecCredential that expires at `ends`, in seconds since the epoch."""
-    status = {"token": credential.token, "expirationTimestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(ends))}
+def _render_credential(credential: Credential, expires_at: int) -> str:
+    """Return an ExecCredential as JSON. `expires_at` is in seconds since the epoch."""
+    status = {
+        "token": credential.token,
+        "expirationTimestamp": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(expires_at)),
+    }
     if credential.pair is not None:
         status["clientCertificateData"], status["clientKeyData"] = (part.decode() for part in credential.pair)
     return json.dumps({"apiVersion": _VERSION, "kind": "ExecCredential", "status": status})

@@ -1,6 +1,7 @@
-"""Errors of API servers, and the one policy for which of them are transient. Our requests, Helm and a run's steps share it.
+"""API server errors, and the rules for which of them are transient.
 
-Servers report many transient errors as status 500 with a message, and Helm reports only the message.
+The same rules apply to our own requests, to Helm and to a run's steps. They have to match on message text, because
+servers report many transient errors as a plain status 500, and Helm reports only the message.
 """
 
 from __future__ import annotations
@@ -15,13 +16,15 @@ from bevel_tui.records.errors import BevelError, Code
 if TYPE_CHECKING:
     from bevel_tui.records.snapshot import AccessState
 
-#: causes of a failed request that a retry won't fix: trust, credentials, the address, a proxy's refusal, or our own cancellation
+#: failures that a retry won't fix: bad certificates, credentials or addresses, rejection by a proxy, or our own
+#: cancellation
 _PERMANENT_CAUSE = (
     r"x509:|tls: |getting credentials|no such host|server gave http response|unsupported protocol|invalid header|"
     r"stopped after \d+ redirects|forbidden|unauthorized|authentication|permission denied|context canceled"
 )
-#: Go's prefixes for a request that got no response [url.Error, net.OpError]. The rest comes from the operating system or from
-#: HTTP/2 and has too many wordings to list, so every cause is transient unless it is known to be permanent.
+#: Go's prefixes for a request that got no response [url.Error, net.OpError]. The rest of the message comes from the
+#: operating system or HTTP/2 and has too many variants to list, so every cause is transient unless known to be
+#: permanent.
 NO_RESPONSE = (
     r"(?:\b(?:get|put|post|patch|delete|head) \"?https?://\S+:|\b(?:dial|read|write) tcp\S* \S+) "
     rf"(?!.*(?:{_PERMANENT_CAUSE}))"
@@ -29,31 +32,31 @@ NO_RESPONSE = (
 #: something behind the API server is slow, busy or restarting
 TRANSIENT_TEXT = "|".join(
     (
-        # admission: webhooks and quotas. A quota counts in an object of its own, which simultaneous requests change.
+        # Admission webhooks and quotas. Quota usage is stored in an object, so concurrent requests can conflict on it.
         rf"(?:failed calling webhook|internal error occurred).*(?:{NO_RESPONSE}|connection (?:refused|reset|lost)|\beof\b|"
         r"deadline exceeded|timed out|timeout(?!=))",
         r"no endpoints available for service|no agent available",
         r"cannot be fulfilled on \w*resourcequotas|status unknown for quota",
-        # storage: etcd, and the databases of k3s and MicroK8s
+        # Storage: etcd, or the databases that k3s and MicroK8s use.
         r"etcdserver: (?:request timed out|leader changed|no leader|too many requests)|database is locked",
         r"rpc error: code = (?:Unavailable|DeadlineExceeded)",
-        # the API server itself, and client-go's words for the statuses below
+        # The API server itself, and client-go's messages for the statuses below.
         r"not yet ready to handle request|apiserver is shutting down|request did not complete within",
         r"the server (?:is currently unable to handle|was unable to return a response|has received too many requests)",
         r"an error on the server .* has prevented the request",
-        # whoever asks for a retry, such as a ServerTimeout, or client-go after a truncated response
+        # Any explicit request to retry, such as a ServerTimeout or client-go's error for a truncated response.
         r"please (?:retry|try again)",
     )
 )
 _TRANSIENT = re.compile(TRANSIENT_TEXT, re.IGNORECASE | re.DOTALL)
-#: HTTP statuses that say nothing about the request; 0: no response
+#: HTTP statuses that do not indicate a problem with the request itself (0 means no response)
 _TRANSIENT_STATUSES = frozenset({0, 429, 502, 503, 504})
-#: `reason` of an ApiError for a certificate that is not trusted
+#: the `reason` of an ApiError caused by an untrusted certificate
 UNTRUSTED = "Untrusted"
 
 
 class AccessError(BevelError):
-    """A cluster cannot be used. `state` tells views why."""
+    """A cluster cannot be used. `state` gives the reason in a form that views can display."""
 
     def __init__(
         self, code: Code, state: AccessState, message: str, *, remedy: str | None = None, details: tuple[str, ...] = ()
@@ -63,9 +66,9 @@ class AccessError(BevelError):
 
 
 class ApiError(Exception):
-    """An error response of the API server: HTTP `status` (0: no response), machine-readable `reason`, and `message`.
+    """An error from the API server, with an HTTP `status` (0 if there was no response), a `reason` and a `message`.
 
-    `login` is the failed login, if the request could not be sent for that reason. The status is 401 then.
+    If the request could not be sent because a login failed, `login` holds that error and the status is 401.
     """
 
     def __init__(self, status: int, reason: str, message: str, *, login: BevelError | None = None) -> None:
@@ -77,7 +80,7 @@ class ApiError(Exception):
 
     @property
     def is_transient(self) -> bool:
-        """Whether the same request may succeed in a moment."""
+        """Whether retrying the same request may succeed."""
         if self.status in _TRANSIENT_STATUSES:
             return self.reason != UNTRUSTED
         if self.reason == "ServerTimeout":
@@ -86,7 +89,7 @@ class ApiError(Exception):
 
     @property
     def state(self) -> AccessState:
-        """What this error means for the access to the cluster."""
+        """The cluster access state that this error implies."""
         if isinstance(self.login, AccessError):
             return self.login.state
         if self.status in {401, 403}:
@@ -96,7 +99,7 @@ class ApiError(Exception):
 
 @contextlib.contextmanager
 def suppress_status(*statuses: int) -> Iterator[None]:
-    """Like `contextlib.suppress`, for an ApiError with one of these HTTP statuses."""
+    """Suppress any ApiError that has one of the given HTTP statuses."""
     try:
         yield
     except ApiError as error:

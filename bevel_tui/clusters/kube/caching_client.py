@@ -1,8 +1,9 @@
-"""A client with a request cache: it sends each read once, and looks objects up in the lists that it already has.
+"""A client with a request cache. It sends each read only once, and serves single objects from cached lists.
 
-A cache is never refreshed or invalidated. It is dropped as a whole, when the observation ends (`clusters.shared_connections`).
-A client that writes or opens a watch is no longer observing either, so it drops its own. A response that arrives later goes into
-the dropped cache, where no new request looks. Responses are stored serialized, because callers modify them.
+Entries are never refreshed or invalidated individually. The whole cache is dropped when the observation ends (see
+`clusters.shared_connections`), or as soon as the client writes or starts a watch. Responses that are still in flight go
+into the dropped cache, so new requests never see them. Responses are stored in serialized form because callers modify
+them.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
 from bevel_tui.records.steps import ObjectRef
 
 T = TypeVar("T")
-#: requests to this API group change nothing, although they use POST
+#: requests to this API group are read-only even though they use POST
 _ACCESS_REVIEWS = "/apis/authorization.k8s.io/"
 
 
@@ -29,14 +30,17 @@ class _CachedList(NamedTuple):
 
 
 class _RequestCache:
-    """Responses by request. Concurrent callers of the same request wait for the first one."""
+    """Caches responses by request. Concurrent identical requests wait for the first one to finish."""
 
     def __init__(self) -> None:
         self._responses: dict[Hashable, object] = {}
         self._in_flight: dict[Hashable, asyncio.Event] = {}
 
     async def find(self, key: Hashable) -> object | None:
-        """Return the cached response or error, waiting for it if the request is in flight. None if there is neither."""
+        """Return the cached response or error, or None if there is none.
+
+        If the request is in flight, wait for it first.
+        """
         while key in self._in_flight:
             await self._in_flight[key].wait()
         return self._responses.get(key)
@@ -60,7 +64,7 @@ class _RequestCache:
 
 
 class CachingClient(KubeClient):
-    """Behaves like a `KubeClient`, except between `start_cache` and `drop_cache`."""
+    """A `KubeClient` that caches reads between calls to `start_cache` and `drop_cache`."""
 
     def __init__(self, credentials: Credentials) -> None:
         super().__init__(credentials)
@@ -72,21 +76,27 @@ class CachingClient(KubeClient):
         self._cache = _RequestCache()
 
     def drop_cache(self) -> None:
-        """Send every further request to the server."""
+        """Discard the cache and send all further requests to the server."""
         self._cache = None
 
     def add_user(self) -> None:
-        """Share the client with one more caller, who has to `close` it too."""
+        """Register another user of this client. Each user must call `close`."""
         self._users += 1
 
     async def close(self) -> None:
-        """Close the sockets once the last user is done. The cache stays, because a command can span several event loops."""
+        """Close the sockets once the last user is done.
+
+        The cache is retained because a command can span several event loops.
+        """
         self._users = max(self._users - 1, 0)
         if not self._users:
             await super().close()
 
     async def request(self, method: str, path: str, **options: Any) -> Any:
-        """See `Transport.request`. Lists are cached as a whole rather than by page, and logs are not cached."""
+        """Send a request like `Transport.request`, caching plain GETs.
+
+        Lists are cached whole elsewhere, and logs not at all.
+        """
         send = partial(super().request, method, path, **options)
         query = options.get("query") or {}
         if method != "GET" and "dryRun" not in query and not path.startswith(_ACCESS_REVIEWS):
@@ -100,8 +110,8 @@ class CachingClient(KubeClient):
         return _deserialize(await self._cache.fetch(path, read))
 
     async def get(self, ref: ObjectRef) -> MutableObject | None:
-        """See `KubeClient.get`."""
-        # commands list Secrets without Helm's release records
+        """Return an object like `KubeClient.get`, looking it up in a cached list if possible."""
+        # Cached lists of Secrets exclude Helm's release records.
         is_listed_secret = ref.kind == "Secret" and not ref.name.startswith("sh.helm.")
         fields = WITHOUT_HELM_RECORDS if is_listed_secret else None
         cached = await self._find_list(Selection(ref.api_version, ref.kind, ref.namespace, None, fields))
@@ -111,7 +121,7 @@ class CachingClient(KubeClient):
         return None if item is None else _deserialize(item)
 
     async def prefetch_list(self, selection: Selection) -> None:
-        """Read a list into the cache, without the cost of copying its objects for a caller. Raises ApiError."""
+        """Load a list into the cache without the cost of copying its objects for the caller. May raise ApiError."""
         if self._cache is not None:
             await self._fetch_list(self._cache, selection)
 
@@ -138,7 +148,7 @@ class CachingClient(KubeClient):
         return await cache.fetch(selection, read) if cached is None else cached
 
     async def _find_list(self, selection: Selection) -> _CachedList | None:
-        """Return a cached list with these objects, either of their namespace or of all namespaces."""
+        """Return a cached list that covers the selection, either for its namespace or for all namespaces."""
         for key in (selection, selection._replace(namespace=None)):
             cached = await self._cache.find(key) if self._cache is not None else None
             if isinstance(cached, _CachedList):
@@ -147,7 +157,7 @@ class CachingClient(KubeClient):
 
 
 def is_caching(client: object) -> TypeGuard[CachingClient]:
-    """Whether prefetching pays off with this client. Programs may bring their own clients, which cache nothing."""
+    """Return whether the client is caching, which makes prefetching worthwhile. Custom clients never cache."""
     return isinstance(client, CachingClient) and client._cache is not None
 
 

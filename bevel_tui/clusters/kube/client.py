@@ -1,7 +1,7 @@
-"""Kubernetes client for one cluster and one context: plain JSON in and out. Every error is an `ApiError`.
+"""A Kubernetes client for a single context. It takes and returns plain JSON, and reports every error as an `ApiError`.
 
-The client uses JSON trees, as the objects of charts do. Typed models would take most of the start-up time and reject
-objects that servers accept. Every request goes to the named context, never to the kubeconfig's current context.
+Objects are JSON trees, like those rendered from charts, because typed models would dominate the startup time and reject
+objects that servers accept. Requests always go to the named context, never to the kubeconfig's current context.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ if TYPE_CHECKING:
 
 __all__ = ["ApiError", "KubeClient"]
 
-#: alias, because `list` is a method inside the client
+#: an alias is needed because the client's `list` method shadows the builtin
 Objects = list[MutableObject]
-#: the namespace and the name of an object
+#: an object's namespace and name
 Key = tuple[str | None, str]
 Change = Literal["ADDED", "MODIFIED", "DELETED", "SYNCED"]
 WatchEvent = tuple[Literal["ADDED", "MODIFIED", "DELETED"], MutableObject]
@@ -46,13 +46,13 @@ _PATCH = {
     "strategic": "application/strategic-merge-patch+json",
     "apply": "application/apply-patch+yaml",
 }
-#: API servers can return only the metadata of objects, in lists and in watches (meta.k8s.io/v1)
+#: Accept headers that request only the metadata of objects, in watches and lists (meta.k8s.io/v1)
 _METADATA = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
 _METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 
 
 class Selection(NamedTuple):
-    """The objects of a list or a watch."""
+    """Specifies which objects to list or watch."""
 
     api_version: str
     kind: str
@@ -63,18 +63,18 @@ class Selection(NamedTuple):
 
     @property
     def collection(self) -> ObjectRef:
-        """The reference without a name."""
+        """A reference to the collection, with an empty object name."""
         return ObjectRef(self.api_version, self.kind, "", self.namespace)
 
     @property
     def query(self) -> dict[str, str]:
-        """The selectors as parameters of a request."""
+        """The label and field selectors as query parameters."""
         selectors = {"labelSelector": self.labels, "fieldSelector": self.fields}
         return {name: value for name, value in selectors.items() if value}
 
 
 class KubeClient(Transport):
-    """Client for one cluster.
+    """A client for one cluster.
 
     Create it with `connect` and close it with `close`, or use it as an async context manager.
     """
@@ -85,15 +85,15 @@ class KubeClient(Transport):
 
     @classmethod
     async def connect(cls, context: str, kubeconfig: str | None = None, *, verify: bool = True) -> Self:
-        """Open a cluster. With `verify`, request its version once, so that an unusable cluster is detected immediately.
+        """Connect to a context. With `verify`, request the server version to detect an unusable cluster immediately.
 
-        Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE or ACCESS_DENIED.
+        Raise BevelError (CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE or ACCESS_DENIED) on failure.
         """
         client = cls(await load_credentials(read(kubeconfig), context))
         if verify:
             try:
                 await client.version()
-            except BaseException as error:  # also a cancellation: the caller never gets the client to close it
+            except BaseException as error:  # including cancellation, because the caller has no client to close yet
                 await client.close()
                 if isinstance(error, ApiError):
                     raise client.unusable(error) from None
@@ -128,7 +128,7 @@ class KubeClient(Transport):
     # ------------------------------------------------------------ objects
 
     async def version(self) -> MutableObject:
-        """Return the server's version document (``gitVersion``...)."""
+        """Return the server's version information, including ``gitVersion``."""
         response: MutableObject = await self.request("GET", "/version", seconds=transport.FIRST_RESPONSE_TIMEOUT)
         return response
 
@@ -148,12 +148,15 @@ class KubeClient(Transport):
         labels: str | None = None,
         fields: str | None = None,
     ) -> Objects:
-        """Return all objects of a kind, in all namespaces if none is given. Each has apiVersion and kind."""
+        """List the objects of a kind, across all namespaces if none is given.
+
+        Every item includes apiVersion and kind.
+        """
         items, _ = await self._list(Selection(api_version, kind, namespace, labels, fields))
         return items
 
     async def create(self, obj: Object) -> MutableObject:
-        """Create an object. Raises ApiError 409 with reason AlreadyExists if it exists."""
+        """Create an object. Raise ApiError (409 AlreadyExists) if it already exists."""
         view = KubeObject(obj)
         find_result = None if "generateName" in view.meta else partial(self._find_written, obj)
         path = await self.path(view.ref, named=False)
@@ -162,26 +165,26 @@ class KubeClient(Transport):
         return response
 
     async def try_create(self, obj: Object) -> MutableObject:
-        """Like `create`, as a dry run: the server admits and completes the object, but stores nothing."""
+        """Create an object as a dry run: the server runs admission and applies defaults, but stores nothing."""
         path = await self.path(KubeObject(obj).ref, named=False)
         query = {"fieldManager": self.manager, "dryRun": "All"}
         response: MutableObject = await self.request("POST", path, body=obj, query=query, find_result=_find_nothing)
         return response
 
     async def try_patch(self, ref: ObjectRef, body: object) -> None:
-        """Like `patch` with a merge patch, as a dry run."""
+        """Apply a merge patch as a dry run."""
         query = {"fieldManager": self.manager, "dryRun": "All"}
         await self.request("PATCH", await self.path(ref), body=body, query=query, content_type=_PATCH["merge"])
 
     async def apply(self, obj: Object, *, force: bool = False, manager: str | None = None) -> MutableObject:
-        """Apply an object with server-side apply, as this client's field manager unless another one is named."""
+        """Apply an object with server-side apply. `manager` defaults to this client's field manager."""
         query = {"fieldManager": manager or self.manager, "force": "true" if force else "false"}
         path = await self.path(KubeObject(obj).ref)
         response: MutableObject = await self.request("PATCH", path, body=obj, query=query, content_type=_PATCH["apply"])
         return response
 
     async def replace(self, obj: Object, *, subresource: str | None = None) -> MutableObject:
-        """Replace an object. If metadata.resourceVersion is set and the object has changed since, raises ApiError 409."""
+        """Replace an object. Raise ApiError (409) if metadata.resourceVersion is set and is out of date."""
         path = await self.path(KubeObject(obj).ref)
         find_result = None if subresource else partial(self._find_written, obj, is_whole=True)
         response: MutableObject = await self.request(
@@ -206,7 +209,10 @@ class KubeClient(Transport):
         uid: str | None = None,
         version: str | None = None,
     ) -> bool:
-        """Delete an object; with `uid` or a resource `version`, only the object that has it. Return False if it did not exist."""
+        """Delete an object, and return False if it did not exist.
+
+        `uid` and `version` (the resource version) are optional preconditions for the deletion.
+        """
         body: dict[str, object] = {"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": propagation}
         if uid or version:
             body["preconditions"] = {key: value for key, value in (("uid", uid), ("resourceVersion", version)) if value}
@@ -218,17 +224,17 @@ class KubeClient(Transport):
         return False
 
     async def _find_written(self, obj: Object, *, is_whole: bool = False) -> MutableObject | None:
-        """Return the stored object if it has all that `obj` has; with `is_whole`, also nothing else."""
+        """Return the stored object if it contains all the fields of `obj`. With `is_whole`, it must have no others."""
         ref = KubeObject(obj).ref
-        stored = await self.get(ref) if ref.name else None  # a review has no name, and is not stored
+        stored = await self.get(ref) if ref.name else None  # access reviews have no name and are not stored
         if stored is None:
             return None
         ours = _select_content(obj)
         theirs = _select_content(stored)
-        return stored if _is_part_of(ours, theirs) and (not is_whole or _is_part_of(theirs, ours)) else None
+        return stored if _is_subset(ours, theirs) and (not is_whole or _is_subset(theirs, ours)) else None
 
     async def _find_deleted(self, ref: ObjectRef, uid: str | None) -> MutableObject | None:
-        """Return the response to a successful deletion if the object is gone or terminating."""
+        """Return a synthetic success response if the object is already deleted or terminating, and None otherwise."""
         metadata = KubeObject(await self.get(ref)).meta
         is_deleted = not metadata or "deletionTimestamp" in metadata or uid not in {None, metadata.get("uid")}
         return {"status": "Success"} if is_deleted else None
@@ -245,7 +251,7 @@ class KubeClient(Transport):
         size: int | None = None,
         timestamps: bool = False,
     ) -> tuple[str, ...]:
-        """Like `find_logs`, but a log that is unavailable is empty."""
+        """Return a container's log like `find_logs`, but return an empty tuple if it is unavailable."""
         lines = await self.find_logs(
             namespace, pod, container, previous=previous, tail=tail, since=since, size=size, timestamps=timestamps
         )
@@ -263,10 +269,10 @@ class KubeClient(Transport):
         size: int | None = None,
         timestamps: bool = False,
     ) -> tuple[str, ...] | None:
-        """Return the last `tail` log lines of a container, or None if it has not started or is gone.
+        """Return the last `tail` log lines of a container, or None if it has not started or no longer exists.
 
-        `since` limits them to the last seconds, `size` to a number of bytes. With `timestamps`, each line begins with its
-        time (RFC 3339).
+        `since` limits the age of the lines in seconds, and `size` limits the total number of bytes. With `timestamps`,
+        each line starts with an RFC 3339 timestamp.
         """
         query = {"container": container, "tailLines": str(tail), "previous": "true" if previous else "false"}
         query |= {"sinceSeconds": str(since)} if since else {}
@@ -282,9 +288,9 @@ class KubeClient(Transport):
     async def follow_logs(
         self, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
     ) -> AsyncIterator[str]:
-        """Yield the last `tail` lines, then each new line until the container ends. Raises ApiError.
+        """Yield the last `tail` log lines, then follow the log until the container exits. May raise ApiError.
 
-        With `timestamps`, each line begins with its time (RFC 3339).
+        With `timestamps`, each line starts with an RFC 3339 timestamp.
         """
         import aiohttp
 
@@ -304,11 +310,11 @@ class KubeClient(Transport):
     def exec(
         self, namespace: str, pod: str, container: str, command: Sequence[str], *, stdin: bool = False
     ) -> AbstractAsyncContextManager[ExecStream]:
-        """Run a command in a container, with its output (and input) as a stream. Raises ApiError."""
+        """Run a command in a container, streaming its output and optionally its input. May raise ApiError."""
         return exec_streams.run(self, namespace, pod, container, command, stdin=stdin)
 
     def forward_port(self, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
-        """Forward a port on 127.0.0.1 to the pod's port. Raises ApiError if the cluster refuses."""
+        """Forward a port on 127.0.0.1 to the pod's port. Raise ApiError if the cluster rejects the request."""
         return port_forward.forward_port(self, namespace, pod, port)
 
     # ------------------------------------------------------------ watching
@@ -323,22 +329,22 @@ class KubeClient(Transport):
         fields: str | None = None,
         metadata_only: bool = False,
     ) -> AsyncIterator[tuple[Change, MutableObject]]:
-        """Yield all existing objects of a kind as ADDED, then SYNCED once, then every change without end.
+        """Yield the existing objects of a kind as ADDED, then a single SYNCED, and then all changes indefinitely.
 
-        With `metadata_only` the server sends only ``metadata``, so that no values of Secrets are transferred.
+        With `metadata_only`, the server sends only ``metadata``, so Secret values are never transferred.
 
-        The watch resumes after a lost connection. If the server no longer has the resource version (410), the client
-        lists the objects again and yields the differences. Raises ApiError if the kind cannot be watched (403, 404) or
-        the server does not respond for about a minute.
+        The watch resumes if the connection is lost. If the resource version has expired (410), the client relists the
+        objects and yields the differences. Raise ApiError if the kind cannot be watched (403 or 404), or if the server
+        does not respond for about a minute.
         """
         selection = Selection(api_version, kind, namespace, labels, fields, metadata_only)
         known_objects: dict[Key, MutableObject] = {}
         is_synced = False
         while True:
             items, version = await self._list(selection)
-            former_objects = known_objects
+            previous_objects = known_objects
             known_objects = {identify(obj): obj for obj in items}
-            for difference in _compare_lists(former_objects, known_objects):
+            for difference in _compare_lists(previous_objects, known_objects):
                 yield difference
             if not is_synced:
                 yield "SYNCED", {}
@@ -351,25 +357,26 @@ class KubeClient(Transport):
                 yield change, obj
 
     async def _follow(self, selection: Selection, version: str) -> AsyncIterator[WatchEvent]:
-        """Watch from `version` on and reconnect as needed. Returns when the objects must be listed again."""
+        """Yield the changes since `version`, reconnecting as needed. Return when the objects have to be relisted."""
         import aiohttp
 
         path = await self.path(selection.collection, named=False)
         accept = _METADATA if selection.is_metadata_only else None
-        # After 330 s without data the connection is dead: the server should have ended the watch.
+        # The server should have closed the watch within 330 s, so a longer silence means that the connection is dead.
         timeout = aiohttp.ClientTimeout(total=None, sock_connect=10, sock_read=330)
-        silent = 0
+        failures = 0
         while True:
             query = selection.query | {"watch": "true", "resourceVersion": version, "allowWatchBookmarks": "true"}
-            # Servers end a watch after this time. It is random, so that many watches do not reconnect together.
+            # The server closes the watch after this time. It is randomized so that watches do not all reconnect at
+            # once.
             query["timeoutSeconds"] = str(random.randint(240, 300))  # noqa: S311 - no secret
             try:
                 async with await self.open("GET", path, query=query, timeout=timeout, accept=accept) as response:
-                    await _require_stream(response, silent)
+                    await _require_stream(response, failures)
                     async for line in response.content:
                         change, obj = _parse_event(line)
                         version = obj["metadata"]["resourceVersion"]
-                        silent = 0
+                        failures = 0
                         if change != "BOOKMARK":
                             yield change, obj
             except (aiohttp.ClientError, OSError, TimeoutError, ValueError):
@@ -379,11 +386,11 @@ class KubeClient(Transport):
                     return
                 if not error.is_transient and error.status != 500:
                     raise
-            silent += 1
-            if silent > 12:
+            failures += 1
+            if failures > 12:
                 raise ApiError(0, "Unreachable", f"{self.server} is not responding")
-            if silent > 1:
-                await asyncio.sleep(min(0.2 * 2**silent, 10.0))
+            if failures > 1:
+                await asyncio.sleep(min(0.2 * 2**failures, 10.0))
 
     # ------------------------------------------------------------ paths
 
@@ -401,7 +408,7 @@ class KubeClient(Transport):
         items: Objects = []
         while True:
             try:
-                answer = KubeObject(await self.request("GET", path, query=query, accept=accept))
+                page = KubeObject(await self.request("GET", path, query=query, accept=accept))
             except ApiError as error:
                 if error.status != 410 or "continue" not in query:
                     raise
@@ -409,25 +416,30 @@ class KubeClient(Transport):
                 del query["continue"], query["limit"]
                 items = []
                 continue
-            if "metadata" not in answer:
-                raise ApiError(0, "NotKubernetes", f"the answer of {self.server} is not a list of Kubernetes objects")
-            for item in answer.value("items") or ():
+            if "metadata" not in page:
+                raise ApiError(
+                    0, "NotKubernetes", f"the response from {self.server} is not a list of Kubernetes objects"
+                )
+            for item in page.value("items") or ():
                 if selection.is_metadata_only:
                     item.update(apiVersion=selection.api_version, kind=selection.kind)
                 item.setdefault("apiVersion", selection.api_version)
                 item.setdefault("kind", selection.kind)
                 items.append(item)
-            if not answer.meta.flag("continue"):
-                return items, answer.resource_version
-            query["continue"] = answer.meta.text("continue")
+            if not page.meta.flag("continue"):
+                return items, page.resource_version
+            query["continue"] = page.meta.text("continue")
 
     async def _find_served_version(self, kind: str) -> str:
-        """Return the API version of a kind of the Gateway API. Raises ApiError (404) if the cluster lacks it."""
+        """Return the API version in which the cluster serves a Gateway API kind.
+
+        Raise ApiError (404) if there is none.
+        """
         for version in sorted(GATEWAY_API_VERSIONS, key=lambda version: (version, kind) not in self._discovered):
             try:
                 await self._discover(version, kind)
             except ApiError as error:
-                # every cluster with the Gateway API has the Gateway in the first version
+                # If the Gateway API is installed at all, the first version serves the Gateway kind.
                 if error.status != 404 or (GATEWAY_API, "Gateway") not in self._discovered:
                     raise
             else:
@@ -437,8 +449,8 @@ class KubeClient(Transport):
     async def _discover(self, api_version: str, kind: str) -> Resource:
         key = (api_version, kind)
         if key not in self._discovered:
-            answer = await self.request("GET", url_prefix(api_version))
-            for entry in answer.get("resources", ()):
+            response = await self.request("GET", url_prefix(api_version))
+            for entry in response.get("resources", ()):
                 if "/" not in entry["name"]:
                     self._discovered[api_version, entry["kind"]] = Resource(entry["name"], entry["namespaced"])
             if key not in self._discovered:
@@ -447,23 +459,23 @@ class KubeClient(Transport):
 
 
 def identify(obj: Object) -> Key:
-    """Return the namespace and the name."""
+    """Return an object's namespace and name."""
     return obj["metadata"].get("namespace"), obj["metadata"]["name"]
 
 
-def _compare_lists(former: Mapping[Key, MutableObject], current: Mapping[Key, MutableObject]) -> Iterator[WatchEvent]:
-    for key, obj in former.items():
+def _compare_lists(previous: Mapping[Key, MutableObject], current: Mapping[Key, MutableObject]) -> Iterator[WatchEvent]:
+    for key, obj in previous.items():
         if key not in current:
             yield "DELETED", obj
     for key, obj in current.items():
-        if key not in former:
+        if key not in previous:
             yield "ADDED", obj
-        elif former[key]["metadata"].get("resourceVersion") != obj["metadata"].get("resourceVersion"):
+        elif previous[key]["metadata"].get("resourceVersion") != obj["metadata"].get("resourceVersion"):
             yield "MODIFIED", obj
 
 
 async def _require_stream(response: aiohttp.ClientResponse, attempt: int) -> None:
-    """Raise ApiError if the server refuses a watch, after the pause that a busy server asks for."""
+    """Raise ApiError if the server rejects a watch. If the server is busy, first wait for its Retry-After delay."""
     if response.status in {429, 503}:
         await asyncio.sleep(transport.retry_after(response.headers.get("Retry-After"), attempt))
     if response.status >= 400:
@@ -471,7 +483,7 @@ async def _require_stream(response: aiohttp.ClientResponse, attempt: int) -> Non
 
 
 def _parse_event(line: bytes) -> tuple[Literal["ADDED", "MODIFIED", "DELETED", "BOOKMARK"], MutableObject]:
-    """Raises ApiError for an event that reports an error, and ValueError."""
+    """Parse one line of a watch stream. Raise ApiError for an ERROR event, and ValueError if the line is not JSON."""
     event = json.loads(line)
     obj = event["object"]
     if event["type"] == "ERROR":
@@ -480,22 +492,24 @@ def _parse_event(line: bytes) -> tuple[Literal["ADDED", "MODIFIED", "DELETED", "
 
 
 async def _find_nothing() -> None:
-    """A dry run stores nothing."""
+    """The `find_result` callback for dry runs, which never store anything."""
 
 
 def _select_content(obj: Object) -> dict[str, object]:
-    """Return the parts of an object that its author decides."""
-    stated = KubeObject(obj).meta
-    metadata = {key: stated.get(key) for key in ("labels", "annotations", "finalizers", "ownerReferences")}
+    """Return the client-controlled parts of an object, without the fields that the server manages."""
+    source_metadata = KubeObject(obj).meta
+    metadata = {key: source_metadata.get(key) for key in ("labels", "annotations", "finalizers", "ownerReferences")}
     return {**obj, "metadata": metadata, "apiVersion": None, "status": None}
 
 
-def _is_part_of(written: object, stored: object) -> bool:
-    """Whether a stored value is the written one, with the server's defaults added and empty values left out."""
+def _is_subset(written: object, stored: object) -> bool:
+    """Return whether `stored` matches `written`, allowing for defaults that the server added and empty values it
+    dropped.
+    """
     if isinstance(written, dict) and isinstance(stored, dict):
-        return all(_is_part_of(value, stored.get(key)) for key, value in written.items())
+        return all(_is_subset(value, stored.get(key)) for key, value in written.items())
     if isinstance(written, list) and isinstance(stored, list):
-        return len(written) == len(stored) and all(map(_is_part_of, written, stored))
+        return len(written) == len(stored) and all(map(_is_subset, written, stored))
     return written is None or written == stored or (not written and stored is None)
 
 

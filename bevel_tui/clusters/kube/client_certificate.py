@@ -1,4 +1,4 @@
-"""Explains a 401 that an expired client certificate has caused, because the API server gives no reason."""
+"""Explain a 401 caused by an expired client certificate, since the API server does not give a reason."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bevel_tui.records.errors import Code
 
 
 def raise_if_expired(context: str, rejected: Credential) -> None:
-    """Raise AccessError if the credential that a server has rejected is only an expired certificate."""
+    """Raise AccessError if the rejected credential is an expired client certificate with no token."""
     if rejected.pair is None or rejected.token:
         return
     problem = check_client_certificate(rejected.pair[0], datetime.now(UTC))

@@ -1,9 +1,10 @@
-"""Contexts of the merged kubeconfig files. The module only reads files and does not use the network.
+"""Read and merge kubeconfig files, without using the network.
 
-Merging follows kubectl. $KUBECONFIG is a list of files, and missing ones are skipped. The first file that defines a
-name wins. Relative paths are relative to the file that contains them. --kubeconfig selects one file without merging.
+Merging follows kubectl's rules: $KUBECONFIG is a list of files, missing files are skipped, and the first file to define
+a name wins. Relative paths are resolved against the file that contains them. --kubeconfig selects a single file and
+disables merging.
 
-A pipe is read once. A file is parsed again if it has changed, because other programs renew the tokens in it.
+Files are parsed again when they change, because other tools refresh the tokens in them. Pipes are read only once.
 """
 
 from __future__ import annotations
@@ -25,20 +26,20 @@ from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.bounded_parsers import TooComplexError, check_yaml
 from bevel_tui.records.text.text_files import NotTextError, read_text
 
-#: the section of an entry (``clusters``, ``users``, ``contexts``), and its name
+#: an entry's section (``clusters``, ``users`` or ``contexts``) and name
 EntryKey = tuple[str, str]
 
-#: keys whose values are paths relative to the kubeconfig that holds them
+#: keys whose values are paths relative to the kubeconfig file
 _PATHS = {"clusters": ("certificate-authority",), "users": ("client-certificate", "client-key", "tokenFile")}
 
-#: a file of 5,000 contexts with their certificates has about 20 MB, and with plugins 300,000 values
+#: a file with 5,000 contexts is about 20 MB with certificates, or about 300,000 values with plugins
 MAX_SIZE = 24 << 20
 _MAX_VALUES = 500_000
-#: characters up to which a syntax error is explained; the parser that does so is too slow for more
+#: the largest file, in characters, for which syntax errors are explained; the parser that does this is slow
 _MAX_EXPLAINED = 1 << 20
 
-#: types of the values in a kubeconfig (client-go, tools/clientcmd/api/v1/types.go). A list with one member means a list
-#: of that type; a mapping with the key "*" accepts any key. Keys that are missing here are ignored, as in kubectl.
+#: The expected types of kubeconfig values (client-go, tools/clientcmd/api/v1/types.go). A single-item list means a list
+#: of that type, and the key "*" matches any key. As in kubectl, unknown keys are ignored.
 _EXEC: dict[str, object] = {
     "command": str,
     "args": [str],
@@ -69,11 +70,14 @@ _TYPES: dict[str, object] = {
     },
 }
 _BODIES = {"clusters": "cluster", "users": "user", "contexts": "context"}
-_WORDS = {str: "string", bool: "boolean (true or false, without quotation marks)"}
+_TYPE_NAMES = {str: "string", bool: "boolean (true or false, without quotation marks)"}
 
 
 class Context(NamedTuple):
-    """One context, with the data to show it and to find duplicates. `server` is the URL of the API server."""
+    """A kubeconfig context, with the fields needed to display it and detect duplicates.
+
+    `server` is the API server URL.
+    """
 
     name: str
     cluster: str
@@ -85,14 +89,17 @@ class Context(NamedTuple):
 
 
 class ContextChoice(NamedTuple):
-    """A context of a kubeconfig. `kubeconfig` is its file; None: the files of the command."""
+    """A context name and the kubeconfig file it is in.
+
+    If `kubeconfig` is None, the command's default files are used.
+    """
 
     context: str
     kubeconfig: str | None = None
 
     @classmethod
     def to(cls, context: str, kubeconfig: str | None) -> ContextChoice:
-        """Return the same way for the same file, whether it is named or the default."""
+        """Return a normalized choice, so that naming the default kubeconfig explicitly is the same as omitting it."""
         if not kubeconfig:
             return cls(context)
         path = Path(kubeconfig).expanduser().absolute()
@@ -100,10 +107,10 @@ class ContextChoice(NamedTuple):
 
 
 class ShadowedContext(NamedTuple):
-    """A context that merging changes or breaks.
+    """A context that is changed or broken by merging.
 
-    `winner`, an earlier file, has an entry of the same name in `section` (``contexts``, ``clusters``, ``users``), so
-    the context `name` of `file` uses the entry of the wrong file.
+    The earlier file `winner` has an entry with the same name in `section` (``contexts``, ``clusters`` or ``users``), so
+    the context `name` from `file` ends up using the wrong entry.
     """
 
     name: str
@@ -113,8 +120,8 @@ class ShadowedContext(NamedTuple):
     winner: Path
 
 
-_NAMED_IN = (
-    "Correct the path, which comes from one of these sources: --kubeconfig, $BEVEL_TUI_KUBECONFIG, the preset (clusters[].kubeconfig), the "
+_CORRECT_PATH_REMEDY = (
+    "Correct the path in --kubeconfig, $BEVEL_TUI_KUBECONFIG, the preset (clusters[].kubeconfig) or the "
     "settings file (`bevel-tui paths` shows where it is)."
 )
 
@@ -126,17 +133,17 @@ class Kubeconfig:
     files: tuple[Path, ...]
     current: str | None
     contexts: tuple[Context, ...]
-    #: the file of each entry
+    #: the file that each entry came from
     sources: Mapping[EntryKey, Path] = field(repr=False)
-    #: the `cluster`, `user` or `context` of each entry, with absolute paths
+    #: the `cluster`, `user` or `context` body of each entry, with paths made absolute
     entries: Mapping[EntryKey, JsonView] = field(repr=False)
-    #: contexts that merging changes
+    #: contexts that are shadowed by an earlier file
     hidden: tuple[ShadowedContext, ...] = ()
-    #: the argument of `read`
+    #: the path that was passed to `read`, if any
     explicit: str | None = None
 
     def context(self, name: str) -> Context:
-        """Return the context of that name. Raises BevelError(CONTEXT_UNKNOWN) that lists the known contexts."""
+        """Return the named context, or raise a BevelError(CONTEXT_UNKNOWN) that lists the known contexts."""
         for context in self.contexts:
             if context.name == name:
                 return context
@@ -152,7 +159,7 @@ class Kubeconfig:
         )
 
     def lacks(self, context: Context) -> str | None:
-        """Return the missing entry that a context refers to, as the end of a sentence; None if all entries exist."""
+        """Describe the missing entry that a context refers to, as a noun phrase. Return None if nothing is missing."""
         if not context.cluster:
             return "no cluster"
         if not context.server:
@@ -166,18 +173,22 @@ class Kubeconfig:
         return None
 
     def list_choices(self) -> list[ContextChoice]:
-        """Return all contexts. Those that another file of $KUBECONFIG hides, as the files of k3s do, name their file."""
+        """Return all contexts. Shadowed ones, which are common with k3s, are returned with the path of their own file."""
         hidden = dict.fromkeys(ContextChoice(context.name, str(context.file)) for context in self.hidden)
         return [*(ContextChoice(context.name) for context in self.contexts), *hidden]
 
     @property
     def users(self) -> dict[str, JsonView]:
-        """The users by their names."""
+        """The user entries, keyed by name."""
         return {name: user for (section, name), user in self.entries.items() if section == "users"}
 
 
 def kubeconfig_paths(explicit: str | None = None) -> tuple[Path, ...]:
-    """Return the files to read, in order: the explicit one, else those of $KUBECONFIG or ~/.kube/config, and of local clusters."""
+    """Return the kubeconfig files to read, in order.
+
+    An explicit path is used on its own. Otherwise, return the files in $KUBECONFIG (or ~/.kube/config), followed by the
+    kubeconfigs of local clusters.
+    """
     locations.ensure_home()
     if explicit:
         return (_expand_home(explicit),)
@@ -192,9 +203,9 @@ def _expand_home(text: str) -> Path:
 
 
 def read(explicit: str | None = None) -> Kubeconfig:
-    """Read and merge the kubeconfig files. Raises BevelError(KUBECONFIG) if a file is unreadable or not a kubeconfig.
+    """Read and merge the kubeconfig files. Raise BevelError(KUBECONFIG) if a file is unreadable or invalid.
 
-    Missing files of the $KUBECONFIG list are skipped; a missing explicit file is an error.
+    Missing files in $KUBECONFIG are skipped, but a missing explicit file is an error.
     """
     sources: dict[EntryKey, Path] = {}
     entries: dict[EntryKey, JsonView] = {}
@@ -222,7 +233,7 @@ def read(explicit: str | None = None) -> Kubeconfig:
 
 
 def explain_missing_contexts(explicit: str | None = None) -> BevelError:
-    """Return the error for a kubeconfig without contexts. Its details say which of the files are missing."""
+    """Return the error for a kubeconfig with no contexts. Its details show which files do not exist."""
     details = tuple(
         f"{path}: {'no contexts' if path.exists() else 'the file does not exist'}"
         for path in kubeconfig_paths(explicit)
@@ -251,7 +262,9 @@ def _read_one(path: Path, *, required: bool) -> JsonView | None:
         document = _parse_once(_read_source(path), path)
     except FileNotFoundError:
         if required:
-            raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} does not exist.", remedy=_NAMED_IN) from None
+            raise BevelError(
+                Code.KUBECONFIG, f"The kubeconfig {path} does not exist.", remedy=_CORRECT_PATH_REMEDY
+            ) from None
         return None
     except OSError as error:
         message = f"The kubeconfig {path} cannot be read: {error.strerror}."
@@ -277,7 +290,7 @@ def _require_kubeconfig(document: object, path: Path) -> JsonView:
     if (version, kind) != ("v1", "Config"):
         raise BevelError(
             Code.KUBECONFIG,
-            f"The file {path} is not a kubeconfig: it contains the kind {printable(str(kind))} ({printable(str(version))}), not Config (v1).",
+            f"The file {path} is not a kubeconfig: its kind is {printable(str(kind))} ({printable(str(version))}), not Config (v1).",
         )
     return JsonView(document)
 
@@ -293,7 +306,7 @@ def _read_pipe(path: Path, _inode: int) -> str:
 
 @functools.lru_cache(maxsize=64)
 def _parse_once(text: str, path: Path) -> object:
-    """Return the document or its error. Callers share the result, and must not change it."""
+    """Return the parsed document, or the BevelError if parsing failed. The result is cached, so do not modify it."""
     try:
         return _parse_yaml(text, path)
     except BevelError as error:
@@ -301,8 +314,8 @@ def _parse_once(text: str, path: Path) -> object:
 
 
 def _parse_yaml(text: str, path: Path) -> object:
-    """Return the first document of a YAML text, as kubectl does. Raises BevelError(KUBECONFIG)."""
-    import yaml  # 17 ms
+    """Return the first YAML document in the text, as kubectl does. Raise BevelError(KUBECONFIG) if it is invalid."""
+    import yaml  # imported lazily because it takes 17 ms
 
     try:
         check_yaml(text, _MAX_VALUES)
@@ -319,18 +332,18 @@ def _parse_yaml(text: str, path: Path) -> object:
 
         position = f" (line {mark.line + 1}, column {mark.column + 1})" if mark else ""
         reason = ""
-        try:  # this reader explains common mistakes
+        try:  # this parser gives better messages for common mistakes
             if len(text) <= _MAX_EXPLAINED:
                 strict_yaml_parser.read(text)
-        except strict_yaml_parser.YamlSyntaxError as better:
-            reason = f": it {better.message}"
-            position = f" (line {better.line}, column {better.column})" if better.line else position
+        except strict_yaml_parser.YamlSyntaxError as syntax_error:
+            reason = f": it {syntax_error.message}"
+            position = f" (line {syntax_error.line}, column {syntax_error.column})" if syntax_error.line else position
         raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} is not valid YAML{position}{reason}.") from None
 
 
 @functools.cache
 def yaml_loader() -> Any:
-    """Return a safe loader that reads `yes` as true, as kubectl does, and dates and `12:30` as text."""
+    """Return a safe YAML loader that, like kubectl, reads `yes` as true but leaves dates and `12:30` as strings."""
     import yaml
 
     base: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
@@ -370,17 +383,17 @@ def _read_entries(document: JsonView, section: str, path: Path) -> dict[str, Jso
                 remedy="Rename or delete one of them.",
             )
         entries_by_name[name] = JsonView(entry).part(body)
-    entries_by_name.pop("", None)  # an entry without a name cannot be referred to
+    entries_by_name.pop("", None)  # nothing can refer to an unnamed entry
     return entries_by_name
 
 
 def _find_wrong_types(value: object, expected: object, key: str = "") -> Iterator[tuple[str, str]]:
-    """Yield each key below `value` whose value has the wrong type, and the expected type."""
+    """Yield (key, expected type) for every value under `value` that has the wrong type."""
     if value is None:
         return
     match expected, value:
         case type(), _ if not isinstance(value, expected):
-            yield key, _WORDS[expected]
+            yield key, _TYPE_NAMES[expected]
         case [item_type], list():
             for item in value:
                 yield from _find_wrong_types(item, item_type, key)
@@ -394,13 +407,13 @@ def _find_wrong_types(value: object, expected: object, key: str = "") -> Iterato
             yield key, "mapping"
 
 
-def _make_paths_absolute(stated: JsonView, section: str, path: Path) -> JsonView:
-    body = dict(stated.json)
+def _make_paths_absolute(entry_body: JsonView, section: str, path: Path) -> JsonView:
+    body = dict(entry_body.json)
     base = path.absolute().parent
     for key in _PATHS.get(section, ()):
-        if stated.flag(key):
-            body[key] = str(base / stated[key])
-    command = stated.text("exec", "command")
+        if entry_body.flag(key):
+            body[key] = str(base / entry_body[key])
+    command = entry_body.text("exec", "command")
     if os.sep in command and not Path(command).is_absolute():
         body["exec"] = {**body["exec"], "command": str(base / command)}
     return JsonView(body)

@@ -1,7 +1,7 @@
-"""How the user of a kubeconfig context proves who they are, by the rules of client-go.
+"""Authenticate as the user of a kubeconfig context, following client-go's rules.
 
-The official client creates the TLS context and needs certificates as files. These exist in a private directory only
-while it reads them, and are removed before the first request.
+The official client creates the TLS context, and needs the certificates as files to do so. They are written to a private
+directory, which is removed as soon as they have been loaded and before the first request.
 """
 
 from __future__ import annotations
@@ -33,23 +33,24 @@ if TYPE_CHECKING:
 
 Pair = tuple[bytes, bytes]
 
-#: the entries in use, by files and context, so that Helm reaches the same cluster even if the files change
+#: the entries in use, keyed by kubeconfig files and context, so that Helm uses the same cluster even if the files
+#: change
 _connected_entries: dict[tuple[tuple[Path, ...], str], validate_context.ContextEntry] = {}
 
 
 class Credentials:
-    """The current credential of a context, and the HTTP client that belongs to it. Create it with `load_credentials`."""
+    """A context's current credential and the matching HTTP client. Create instances with `load_credentials`."""
 
     def __init__(self, entry: validate_context.ContextEntry, explicit: str | None, *, is_chosen: bool = True) -> None:
         self.context = entry.context
         self.server = _server_url(entry)
         self._explicit = explicit
-        #: whether the user has chosen this context, so that a login may wait for them
+        #: whether the user selected this context, in which case a login may wait for their input
         self.is_chosen = is_chosen
-        # Go sends no credentials over plain HTTP. On loopback they are safe.
+        # client-go never sends credentials over plain HTTP, but it is safe to do so on loopback.
         self._is_safe = self.server.startswith("https://") or proxies.is_loopback(self.server)
         self._use_entry(entry)
-        #: by client certificate, the newest last. Requests that run on a former one continue.
+        #: One client per client certificate, newest last. Older clients are retained so that their requests can finish.
         self._http_clients: dict[Pair | None, HttpClient] = {}
 
     def _use_entry(self, entry: validate_context.ContextEntry) -> None:
@@ -64,22 +65,26 @@ class Credentials:
 
     @property
     def is_renewable(self) -> bool:
-        """Whether the credential comes from a plugin or an identity provider, and not from the entry."""
+        """Whether the credential comes from a plugin or an identity provider, rather than being stored in the
+        kubeconfig.
+        """
         has_provider = bool(self.entry.user.get("auth-provider")) and not self._stored.token
         return self._is_safe and (self.login is not None or has_provider)
 
     @property
     def http_client(self) -> HttpClient:
-        """The client with the TLS settings and the proxy of the context, after `prepare`."""
+        """The HTTP client with the context's TLS and proxy settings. Only available after `prepare`."""
         return next(reversed(self._http_clients.values()))
 
     async def get(self, refused: Credential | None = None) -> Credential:
-        """Return a valid credential. After a server has `refused` one, return the same object if there is no other.
+        """Return a valid credential.
 
-        Raises BevelError(ACCESS_DENIED) if the login fails, or BevelError(KUBECONFIG).
+        Pass a credential that the server rejected as `refused` to get a new one. If there is no alternative, the same
+        object is returned. Raise BevelError(ACCESS_DENIED) if the login fails, and BevelError(KUBECONFIG) if the entry
+        is unusable.
         """
         if refused is not None:
-            self._read_user_again()
+            self._reload_user()
         if not self.is_renewable:
             if refused is self._stored:
                 raise_if_expired(self.context, refused)
@@ -93,7 +98,7 @@ class Credentials:
         return await self.login.get(is_chosen=self.is_chosen)
 
     async def prepare(self, refused: Credential | None = None) -> Credential:
-        """Like `get`. `http_client` then has the credential's certificate."""
+        """Return a valid credential like `get`, and switch `http_client` to that credential's client certificate."""
         credential = await self.get(refused)
         register_secret(credential.token)
         if credential.token and not (credential.token.isascii() and credential.token.isprintable()):
@@ -118,18 +123,21 @@ class Credentials:
         for http_client in tuple(self._http_clients.values()):
             await http_client.close()
 
-    def _read_user_again(self) -> None:
-        """Take over the user's entry and files, which another program may have renewed. The cluster stays the same."""
+    def _reload_user(self) -> None:
+        """Reload the user entry and its files, in case another tool has renewed them.
+
+        The cluster entry is not changed.
+        """
         entry = self.entry
-        former = self._stored
+        previous = self._stored
         with contextlib.suppress(BevelError):
             newer = validate_context.find_usable_entry(read(self._explicit), self.context)
             if newer.cluster["server"] == entry.cluster["server"]:
                 entry = replace(entry, user=newer.user)
         self._use_entry(entry)
         _connected_entries[kubeconfig_paths(self._explicit), self.context] = entry
-        if (self._stored.token, self._stored.pair) == (former.token, former.pair):
-            self._stored = former
+        if (self._stored.token, self._stored.pair) == (previous.token, previous.pair):
+            self._stored = previous
 
     async def _open_http_client(self, pair: Pair | None) -> HttpClient:
         proxy = self.entry.cluster.get("proxy-url") or proxies.of_environment(self.server)
@@ -145,10 +153,10 @@ class Credentials:
 
 
 async def load_credentials(kubeconfig: Kubeconfig, context: str) -> Credentials:
-    """Return the credentials of a context, after its login.
+    """Return a context's credentials, logging in if necessary.
 
-    Raises BevelError(CONTEXT_UNKNOWN), BevelError(KUBECONFIG) if kubectl would refuse the entry, or
-    BevelError(ACCESS_DENIED) if the login fails.
+    Raise BevelError(CONTEXT_UNKNOWN) if the context does not exist, BevelError(KUBECONFIG) if kubectl would reject its
+    entry, and BevelError(ACCESS_DENIED) if the login fails.
     """
     entry = validate_context.find_usable_entry(kubeconfig, context)
     is_chosen = not logins.is_listing.get() or context == kubeconfig.current or len(kubeconfig.contexts) == 1
@@ -159,9 +167,10 @@ async def load_credentials(kubeconfig: Kubeconfig, context: str) -> Credentials:
 
 
 def find_credentials(kubeconfig: str | None, context: str) -> Credentials:
-    """Return the credentials that the last connection to a context uses, or else those in the files. No login begins.
+    """Return a context's credentials without logging in.
 
-    Raises BevelError(CONTEXT_UNKNOWN), BevelError(KUBECONFIG).
+    They are based on the entry that the last connection used, or on the kubeconfig files if there has been no
+    connection. May raise BevelError(CONTEXT_UNKNOWN or KUBECONFIG).
     """
     entry = _connected_entries.get((kubeconfig_paths(kubeconfig), context))
     return Credentials(entry or validate_context.find_usable_entry(read(kubeconfig), context), kubeconfig)
@@ -183,9 +192,9 @@ def _unusable_entry_error(context: str, reason: object) -> BevelError:
 
 
 def _server_url(entry: validate_context.ContextEntry) -> str:
-    """Return the server's URL without a query.
+    """Return the API server's URL without its query string.
 
-    An address without a scheme means plain HTTP (client-go, rest/url_utils.go).
+    An address without a scheme defaults to plain HTTP (client-go, rest/url_utils.go).
     """
     text = str(entry.cluster["server"])
     try:
@@ -218,18 +227,18 @@ def _read_token(user: JsonView, context: str) -> str | None:
 
 
 def _read_client_certificate(user: JsonView) -> Pair | None:
-    """Return the client certificate of the entry and its key. Raises OSError, ValueError."""
+    """Return the user's client certificate and key, or None if there are none. May raise OSError or ValueError."""
     if not validate_context.has_data(user, "client-certificate"):
         return None
     return _read_data(user, "client-certificate") or b"", _read_data(user, "client-key") or b""
 
 
 def _read_data(body: JsonView, key: str) -> bytes | None:
-    """Return the data in the entry, or in the file that it refers to. Raises OSError, ValueError."""
+    """Return the inline ``<key>-data`` value, or the contents of the file in `key`. May raise OSError or ValueError."""
     inline = body.get(f"{key}-data")
     path = body.get(key)
     if inline:
-        try:  # like Go, accept line ends, but no spaces
+        try:  # like Go, allow line breaks but not spaces
             return base64.b64decode(re.sub(r"[\r\n]", "", inline), validate=True)
         except binascii.Error:
             raise ValueError(f"{key}-data is not valid base64") from None
@@ -237,7 +246,7 @@ def _read_data(body: JsonView, key: str) -> bytes | None:
 
 
 def _build_http_client(cluster: JsonView, pair: Pair | None, proxy: str | None) -> HttpClient:
-    """Return the official client, with Go's rules for certificates. Raises OSError, ValueError."""
+    """Create the official HTTP client, configured with Go's certificate rules. May raise OSError or ValueError."""
     from bevel_tui.clusters.kube.official_client import Configuration, HttpClient
 
     authority = _read_data(cluster, "certificate-authority")
@@ -248,7 +257,7 @@ def _build_http_client(cluster: JsonView, pair: Pair | None, proxy: str | None) 
         configuration.ca_cert_data = tls.extract_certificates(authority)
     else:
         configuration.ssl_ca_cert = tls.find_fallback_roots()
-    with tempfile.TemporaryDirectory(prefix="bevel-tui-") as folder:  # mkdtemp: 0700
+    with tempfile.TemporaryDirectory(prefix="bevel-tui-") as folder:  # created with mode 0700
         if pair is not None:
             configuration.cert_file = _private_file(Path(folder), "client.crt", pair[0])
             configuration.key_file = _private_file(Path(folder), "client.key", pair[1])
@@ -258,13 +267,13 @@ def _build_http_client(cluster: JsonView, pair: Pair | None, proxy: str | None) 
 
 
 def _describe_plugin(entry: validate_context.ContextEntry) -> Plugin:
-    """Raises BevelError(KUBECONFIG)."""
+    """Return the entry's credential plugin. May raise BevelError(KUBECONFIG)."""
     config = entry.user["exec"]
     return Plugin(config, _describe_cluster(entry) if config.get("provideClusterInfo") else None)
 
 
 def _describe_cluster(entry: validate_context.ContextEntry) -> dict[str, object]:
-    """Return the cluster data for a plugin with `provideClusterInfo` (client-go, rest/exec.go)."""
+    """Return the cluster information that is passed to plugins with `provideClusterInfo` (client-go, rest/exec.go)."""
     cluster = entry.cluster
     try:
         authority = _read_data(cluster, "certificate-authority")
@@ -287,7 +296,7 @@ def _describe_cluster(entry: validate_context.ContextEntry) -> dict[str, object]
 
 
 def _impersonation_headers(user: JsonView) -> Iterator[tuple[str, str]]:
-    """Yield the headers for the user that the entry impersonates (client-go, transport/round_trippers.go)."""
+    """Yield the impersonation headers for a user entry (client-go, transport/round_trippers.go)."""
     if not user.get("as"):
         return
     yield "Impersonate-User", user["as"]
@@ -301,9 +310,10 @@ def _impersonation_headers(user: JsonView) -> Iterator[tuple[str, str]]:
 
 
 async def log_in(kubeconfig: Kubeconfig, context: str) -> None:
-    """Run the context's credential plugin on the terminal, if it has one.
+    """Run the context's credential plugin, if any, with access to the terminal.
 
-    Raises BevelError(ACCESS_DENIED) if the login fails, BevelError(CONTEXT_UNKNOWN), BevelError(KUBECONFIG).
+    Raise BevelError(ACCESS_DENIED) if the login fails, and BevelError(CONTEXT_UNKNOWN or KUBECONFIG) if the context is
+    unusable.
     """
     entry = validate_context.find_usable_entry(kubeconfig, context)
     if uses_plugin(entry.user):
@@ -311,8 +321,10 @@ async def log_in(kubeconfig: Kubeconfig, context: str) -> None:
 
 
 def uses_plugin(user: JsonView) -> bool:
-    """Whether the user logs in with an exec plugin. Other credentials take precedence over it (client-go,
-    plugin/pkg/client/auth/exec, UpdateTransportConfig)."""
+    """Return whether the user logs in with an exec plugin.
+
+    Static credentials take precedence over a plugin (client-go, plugin/pkg/client/auth/exec, UpdateTransportConfig).
+    """
     other_credentials = ("client-certificate", "client-certificate-data", "token", "tokenFile", "username", "password")
     return isinstance(user.get("exec"), dict) and not any(user.flag(key) for key in other_credentials)
 

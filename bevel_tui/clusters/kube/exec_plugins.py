@@ -1,7 +1,7 @@
-"""One run of a kubeconfig's credential plugin (`exec`), by the protocol of client-go. `logins` decides when it runs.
+"""Run a kubeconfig's `exec` credential plugin, using client-go's protocol. `logins` decides when to run it.
 
-The official client gives its terminal to every plugin, which would then read the keys typed into a full-screen program.
-It also ignores `interactiveMode` and `provideClusterInfo`.
+The official client cannot be used for this. It attaches every plugin to the terminal, where the plugin would consume
+keystrokes meant for the full-screen UI, and it ignores `interactiveMode` and `provideClusterInfo`.
 """
 
 from __future__ import annotations
@@ -24,97 +24,103 @@ from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.bounded_parsers import load_json, load_yaml
 
 _RELOGIN = "Log in again with your provider's tool (aws sso login, gcloud auth login, az login...)."
-#: bytes of a plugin's answer and of its text that are kept
-_MAX_ANSWER = 1 << 20
-_MAX_TEXT = 2000
-#: seconds for the rest of its text after its end
-_LAST_TEXT = 0.3
+#: how many bytes of a plugin's stdout and stderr are retained
+_MAX_STDOUT_BYTES = 1 << 20
+_MAX_STDERR_BYTES = 2000
+#: seconds to wait for the rest of stderr after the plugin exits
+_STDERR_DRAIN_SECONDS = 0.3
 
 
 @dataclass(eq=False, slots=True)
 class Credential:
-    """What identifies the user to a server. `expires` is in seconds since the epoch."""
+    """A token or client certificate that identifies the user. `expires` is in seconds since the epoch."""
 
     token: str | None = field(default=None, repr=False)
     #: a client certificate and its key
     pair: tuple[bytes, bytes] | None = field(default=None, repr=False)
     expires: float = float("inf")
-    #: whether a server has accepted it
+    #: whether a server has accepted this credential
     is_accepted: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Plugin:
-    """The `exec` section of a user. `cluster` is what the plugin is told with `provideClusterInfo`."""
+    """The `exec` section of a kubeconfig user. `cluster` is passed to the plugin if `provideClusterInfo` is set."""
 
     config: Mapping[str, Any] = field(repr=False)
     cluster: Mapping[str, object] | None = None
 
     @property
     def command(self) -> str:
-        """The program."""
+        """The plugin's executable."""
         return str(self.config["command"])
 
     @property
     def mode(self) -> str:
-        """The `interactiveMode`. It is optional in v1beta1."""
+        """The plugin's `interactiveMode`. It is optional in v1beta1, and defaults to IfAvailable."""
         return str(self.config.get("interactiveMode") or "IfAvailable")
 
     @property
     def key(self) -> str:
-        """Equal for plugins that get the same input, and so share a credential."""
+        """A cache key. Plugins that get the same input have the same key, and so share a credential."""
         return json.dumps([self.config, self.cluster], sort_keys=True, default=str)
 
 
 class PluginRun(asyncio.SubprocessProtocol):
-    """A plugin's process. It ends with its answer, although a browser that it has opened may keep its stderr."""
+    """A single run of a credential plugin.
+
+    The run finishes when the plugin exits and closes stdout, even if a browser that it launched is holding stderr open.
+    """
 
     def __init__(self, plugin: Plugin, *, has_terminal: bool) -> None:
         self._plugin = plugin
-        #: whether it gets our stdin and stderr, as with kubectl. Otherwise it cannot open the terminal.
+        #: Whether the plugin inherits our stdin and stderr, as with kubectl. If not, it has no access to the terminal.
         self._has_terminal = has_terminal
         self._is_shown = has_terminal
-        self._answer = self._text = b""
+        self._stdout = self._stderr = b""
         self._exited = asyncio.Event()
-        #: set at the end of stdout and of stderr
+        #: set when stdout (1) or stderr (2) is closed
         self._closed = {1: asyncio.Event(), 2: asyncio.Event()}
-        #: set when it has written to stderr
-        self.spoke = asyncio.Event()
+        #: set once the plugin has written to stderr
+        self.wrote_stderr = asyncio.Event()
 
     def pipe_data_received(self, fd: int, data: bytes) -> None:
-        """Keep the answer and the text."""
+        """Buffer the plugin's output, and echo stderr if it is being shown."""
         if fd == 1:
-            self._answer = (self._answer + data)[:_MAX_ANSWER]
+            self._stdout = (self._stdout + data)[:_MAX_STDOUT_BYTES]
             return
-        self._text = (self._text + data)[-_MAX_TEXT:]
-        self.spoke.set()
+        self._stderr = (self._stderr + data)[-_MAX_STDERR_BYTES:]
+        self.wrote_stderr.set()
         if self._is_shown:
-            _write_text(data)
+            _write_stderr(data)
 
     def pipe_connection_lost(self, fd: int, exc: Exception | None) -> None:
-        """Note the end of the answer or the text."""
+        """Record that stdout or stderr was closed."""
         self._closed[fd].set()
 
     def process_exited(self) -> None:
-        """Note the end of the process."""
+        """Record that the process has exited."""
         self._exited.set()
 
     def show_text(self) -> None:
-        """Write the plugin's text to stderr: what it has written so far, and all that follows."""
+        """Echo the plugin's stderr to ours, starting with what it has written so far."""
         self._is_shown = True
-        _write_text(self._text)
+        _write_stderr(self._stderr)
 
     def list_last_lines(self) -> tuple[str, ...]:
-        """Return the end of the plugin's text."""
-        lines = self._text.decode(errors="replace").splitlines()
+        """Return the last few non-empty lines of the plugin's stderr."""
+        lines = self._stderr.decode(errors="replace").splitlines()
         return tuple(printable(line.strip(), 500) for line in lines if line.strip())[-6:]
 
-    def has_named_browser(self) -> bool:
-        """Whether its text speaks of a browser. With single sign-on, a tab opens and ends the login within a second."""
-        return b"browser" in self._text.lower()
+    def mentions_browser(self) -> bool:
+        """Return whether the plugin's stderr mentions a browser.
+
+        This detects single sign-on, where a tab opens and completes the login within a second.
+        """
+        return b"browser" in self._stderr.lower()
 
     async def run(self) -> Credential:
-        """Run the plugin. A cancellation kills it. Raises AccessError."""
+        """Run the plugin and return its credential, or raise AccessError. Cancelling the call kills the plugin."""
         is_interactive = self._has_terminal and self._plugin.mode != "Never" and os.isatty(0)
         if self._plugin.mode == "Always" and not is_interactive:
             raise self._fail("it needs a terminal (interactiveMode: Always)")
@@ -125,7 +131,7 @@ class PluginRun(asyncio.SubprocessProtocol):
                 await self._closed[1].wait()
                 if process.get_pipe_transport(2) is not None:
                     with contextlib.suppress(TimeoutError):
-                        await asyncio.wait_for(self._closed[2].wait(), _LAST_TEXT)
+                        await asyncio.wait_for(self._closed[2].wait(), _STDERR_DRAIN_SECONDS)
             finally:
                 process.close()
                 await self._exited.wait()
@@ -133,7 +139,7 @@ class PluginRun(asyncio.SubprocessProtocol):
         if code:
             raise self._fail(*self.list_last_lines() or (f"it exited with code {code}",))
         try:
-            return _read_credential(self._answer, str(self._plugin.config["apiVersion"]))
+            return _read_credential(self._stdout, str(self._plugin.config["apiVersion"]))
         except ValueError as error:
             raise self._fail(str(error)) from None
 
@@ -166,7 +172,7 @@ class PluginRun(asyncio.SubprocessProtocol):
         return AccessError(Code.ACCESS_DENIED, "plugin-failed", message, details=reasons, remedy=_RELOGIN)
 
 
-def _write_text(data: bytes) -> None:
+def _write_stderr(data: bytes) -> None:
     with contextlib.suppress(OSError, ValueError):  # stderr is closed
         sys.stderr.write(data.decode(errors="replace"))
         sys.stderr.flush()
@@ -174,7 +180,7 @@ def _write_text(data: bytes) -> None:
 
 @contextlib.contextmanager
 def _restore_terminal() -> Iterator[None]:
-    """A plugin that is killed while it asks for a password leaves the echo off."""
+    """Restore the terminal settings on exit, because a plugin killed at a password prompt leaves echo disabled."""
     import termios
 
     settings = termios.tcgetattr(0) if os.isatty(0) else None
@@ -195,27 +201,27 @@ def _build_environment(plugin: Plugin, is_interactive: bool) -> dict[str, str]:
     return {**os.environ, **variables, "KUBERNETES_EXEC_INFO": json.dumps(info)}
 
 
-def _read_credential(answer: bytes, version: str) -> Credential:
-    """Raises ValueError with the reason, which never quotes the answer."""
+def _read_credential(output: bytes, version: str) -> Credential:
+    """Parse a plugin's ExecCredential. If it is invalid, raise a ValueError whose message never quotes the output."""
     try:
-        document = _parse_answer(answer.decode())
+        document = _parse_output(output.decode())
         status = document["status"]
-        answered_version = document["apiVersion"]
+        output_version = document["apiVersion"]
         token, certificate, key = map(status.get, ("token", "clientCertificateData", "clientKeyData"))
         until = status.get("expirationTimestamp")
         expires = datetime.datetime.fromisoformat(until).timestamp() if until else float("inf")
     except (ValueError, KeyError, TypeError, AttributeError):
         raise ValueError("its output is not an ExecCredential") from None
-    if answered_version != version:
-        raise ValueError(f"its output has version {answered_version}, but the kubeconfig requests {version}")
+    if output_version != version:
+        raise ValueError(f"its output has version {output_version}, but the kubeconfig requests {version}")
     if bool(certificate) != bool(key) or not (certificate or token):
         raise ValueError("its output contains neither a token nor a certificate and key")
     pair = (str(certificate).encode(), str(key).encode()) if certificate else None
     return Credential(str(token) if token else None, pair, expires)
 
 
-def _parse_answer(text: str) -> Any:
-    """Return the answer of a plugin, which may be JSON or YAML as in client-go. Raises ValueError."""
+def _parse_output(text: str) -> Any:
+    """Parse a plugin's output, which may be JSON or YAML as in client-go. Raise ValueError if it is neither."""
     with contextlib.suppress(ValueError):
         return load_json(text)
     import yaml

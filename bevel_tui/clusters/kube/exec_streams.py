@@ -1,8 +1,8 @@
-"""Runs a command in a container and streams its input and output, as `kubectl exec` does.
+"""Run a command in a container and stream its input and output, like `kubectl exec`.
 
-The WebSocket carries one channel per stream: the first byte of each message names it [kubernetes:
-staging/src/k8s.io/apimachinery/pkg/util/remotecommand/constants.go]. Protocol v5, which ends the input, needs Kubernetes
-1.30: commands that read must know by themselves how much comes.
+The WebSocket carries one channel per stream, identified by the first byte of each message [kubernetes:
+staging/src/k8s.io/apimachinery/pkg/util/remotecommand/constants.go]. Closing stdin requires protocol v5 (Kubernetes
+1.30), so commands that read input cannot rely on EOF and must know how many bytes to expect.
 """
 
 from __future__ import annotations
@@ -21,30 +21,33 @@ if TYPE_CHECKING:
 
 _PROTOCOLS = ("v5.channel.k8s.io", "v4.channel.k8s.io")
 _STDIN, _STDOUT, _STDERR, _ERROR = range(4)
-#: bytes of one message to the server
+#: maximum size in bytes of a message to the server
 PIECE = 32 * 1024
-#: seconds without a byte after which the connection counts as dead; a command may work for a while before it says more
+#: seconds without data before the connection is considered dead; commands can run for a long time without output
 SILENT = 900.0
-#: bytes of its complaints that are kept
-_WORDS = 4096
+#: how many bytes of the command's stderr are retained
+_MAX_STDERR_BYTES = 4096
 
 
-class CommandFailed(Exception):  # noqa: N818 - what happened, in the words of the vocabulary
-    """The command ended with another exit code than 0; what it wrote to stderr is the message."""
+class CommandFailed(Exception):  # noqa: N818 - named after the event
+    """The command exited with a non-zero code. The message is its stderr output."""
 
 
 class ExecStream:
-    """A command that runs in a container."""
+    """The input and output of a command that is running in a container."""
 
     def __init__(self, socket: aiohttp.ClientWebSocketResponse) -> None:
         self._socket = socket
-        self._complaints = b""
-        #: how the command ended; output that was on its way may still follow
+        self._stderr = b""
+        #: the command's exit status, which may arrive before the last of its output
         self._status: JsonView | None = None
         self._closed = False
 
     async def read(self) -> bytes:
-        """The next piece of its output; empty once it has ended with exit code 0. Raises CommandFailed and ApiError."""
+        """Return the next chunk of stdout, or b"" once the command has exited successfully.
+
+        Raise CommandFailed if the command fails, and ApiError if the connection is lost.
+        """
         import aiohttp
 
         while not self._closed:
@@ -61,13 +64,13 @@ class ExecStream:
             if channel == _STDOUT and data:
                 return bytes(data)
             if channel == _STDERR:
-                self._complaints = (self._complaints + data)[-_WORDS:]
+                self._stderr = (self._stderr + data)[-_MAX_STDERR_BYTES:]
             if channel == _ERROR:
                 self._status = JsonView(json.loads(data))
         return b""
 
     async def write(self, data: bytes) -> None:
-        """Send input. Raises ApiError."""
+        """Write to the command's stdin. Raise ApiError if the connection is lost."""
         for start in range(0, len(data), PIECE):
             try:
                 await self._socket.send_bytes(bytes((_STDIN,)) + data[start : start + PIECE])
@@ -78,15 +81,15 @@ class ExecStream:
         if self._status is None:
             raise ApiError(0, "Unreachable", "the connection to the container was lost")
         if self._status.text("status") != "Success":
-            error_text = self._complaints.decode(errors="replace").strip()
-            raise CommandFailed(error_text or self._status.text("message") or "it failed")
+            error_text = self._stderr.decode(errors="replace").strip()
+            raise CommandFailed(error_text or self._status.text("message") or "the command failed")
 
 
 @asynccontextmanager
 async def run(
     client: Transport, namespace: str, pod: str, container: str, command: Sequence[str], *, stdin: bool = False
 ) -> AsyncIterator[ExecStream]:
-    """Start a command; it is cut off with the context. Raises ApiError."""
+    """Start a command and yield its stream, closing the connection on exit. May raise ApiError."""
     query = [("command", argument) for argument in command]
     query += [("container", container), ("stdout", "true"), ("stderr", "true")]
     query += [("stdin", "true")] if stdin else []

@@ -1,4 +1,4 @@
-"""Copies of Jobs, with which they can run again."""
+"""Copy a Job so that it can be run again."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ CONTROLLER_LABELS = (
 
 
 def copy_job(job: Object) -> MutableObject:
-    """Return a live Job as a manifest, without the fields that the server and the controller added."""
+    """Convert a live Job back into a manifest by removing the fields that the server and the controller added."""
     manifest = copy.deepcopy(dict(job))
-    manifest.update(apiVersion="batch/v1", kind="Job")  # items of a list lack both
+    manifest.update(apiVersion="batch/v1", kind="Job")  # list items have neither field
     manifest.pop("status", None)
     meta = manifest["metadata"]
     manifest["metadata"] = {

@@ -1,6 +1,6 @@
-"""The asynchronous HTTP client of the `kubernetes` package, which carries every request and watch as plain JSON.
+"""The `kubernetes` package's asynchronous HTTP client, which handles all requests and watches as plain JSON.
 
-This is the only module that imports the package. `bevel_tui.clusters.kube` lists the parts of it that we do not use, and why.
+This is the only module that imports the package. `bevel_tui.clusters.kube` explains why its other parts are not used.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ _PARENT_PACKAGES = ("kubernetes", "kubernetes.aio", "kubernetes.aio.client", "ku
 
 @contextlib.contextmanager
 def _skip_package_initializers() -> Iterator[None]:
-    """Import modules of the package without the `__init__` files above them.
+    """Allow modules of the `kubernetes` package to be imported without running their parent `__init__` files.
 
-    These files load the synchronous client, `requests` and `urllib3`, which takes twenty times as long as the two modules.
-    importlib has no way around them: it runs a package's file for each absolute import inside the package, also with
-    `LazyLoader`. A program that imports the package later gets all of it, because the empty packages are removed again.
+    Those files load the synchronous client, `requests` and `urllib3`, which takes twenty times as long as the two
+    modules we need. importlib cannot skip them, even with `LazyLoader`, because any absolute import inside the package
+    runs them. The stub packages are removed afterwards, so code that imports `kubernetes` later gets the full package.
     """
     if "kubernetes" in sys.modules:
         yield
@@ -51,13 +51,13 @@ with _skip_package_initializers():
 
 
 class HttpClient(RESTClientObject):
-    """The official client, with kubectl's choice of proxy. It opens no connection before the first request."""
+    """The official HTTP client, using the same proxy as kubectl. It does not connect until the first request."""
 
     pool_manager: aiohttp.ClientSession | None
 
     def __init__(self, configuration: Configuration, proxy: str | None) -> None:
         configuration.proxy = proxies.for_request(proxy)
-        # With `trust_env`, aiohttp chooses proxies by other rules than kubectl, and sends the passwords of ~/.netrc.
+        # With `trust_env`, aiohttp would select proxies differently from kubectl and send passwords from ~/.netrc.
         configuration.client_session_kwargs = {"trust_env": False}
         super().__init__(configuration)
         self._any_proxy = proxy
@@ -77,7 +77,7 @@ class HttpClient(RESTClientObject):
     async def open_websocket(
         self, url: str, headers: CIMultiDict[str], protocols: Sequence[str]
     ) -> aiohttp.ClientWebSocketResponse:
-        """Open a WebSocket with one of the subprotocols. Raises aiohttp's errors."""
+        """Open a WebSocket using one of the given subprotocols. Errors from aiohttp propagate."""
         session: aiohttp.ClientSession = self.pool_manager or self._create_pool_manager()
         self.pool_manager = session
         return await session.ws_connect(

@@ -1,7 +1,7 @@
-"""Makes a pod's port reachable on loopback through the API server, as `kubectl port-forward` does.
+"""Forward a loopback port to a pod through the API server, like `kubectl port-forward`.
 
-Each connection gets a WebSocket. The first byte of a message names its channel, and each channel begins with the port's number
-[kubernetes: staging/src/k8s.io/kubelet/pkg/cri/streaming/portforward/websocket.go].
+Each connection gets its own WebSocket. The first byte of a message identifies its channel, and each channel starts with
+the port number [kubernetes: staging/src/k8s.io/kubelet/pkg/cri/streaming/portforward/websocket.go].
 """
 
 from __future__ import annotations
@@ -25,8 +25,11 @@ ERROR = b"\1"
 
 @contextlib.asynccontextmanager
 async def forward_port(client: Transport, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
-    """Yield a port on 127.0.0.1 that leads to the pod's port. Raises ApiError if the cluster refuses."""
-    # opened at once, so that a refusal reaches the caller
+    """Yield a port on 127.0.0.1 that is forwarded to the pod's port.
+
+    Raise ApiError if the cluster rejects the request.
+    """
+    # Open the first socket right away, so that the caller sees any error.
     unused_sockets = [await _open_socket(client, namespace, pod, port)]
     connections: list[asyncio.Task[None]] = []
 
@@ -58,7 +61,10 @@ async def relay(
     *,
     skipped: int = 0,
 ) -> None:
-    """Copy between a WebSocket and a connection until one of them ends. The first `skipped` data messages are not copied."""
+    """Relay data between a WebSocket and a TCP connection until either one closes.
+
+    The first `skipped` data messages from the WebSocket are discarded.
+    """
 
     async def send() -> None:
         while data := await reader.read(32 * 1024):
@@ -72,7 +78,7 @@ async def relay(
                 if count > skipped:
                     writer.write(data[1:])
                     await writer.drain()
-            elif len(data) > 3:  # more than the port's number: the pod cannot be reached
+            elif len(data) > 3:  # anything beyond the port number is an error: the pod is unreachable
                 return
 
     try:

@@ -1,8 +1,7 @@
-"""Selection of the proxy for a request, by the rules of Go's net/http.
+"""Select the proxy for a request using the rules of Go's net/http, so that bevel-tui, kubectl and Helm agree.
 
-bevel-tui, kubectl and Helm thus use the same proxy. Python's libraries differ in three points. In Go, loopback
-addresses never use a proxy, NO_PROXY accepts networks (10.0.0.0/8) and ports, and upper-case variables take precedence
-(golang.org/x/net/http/httpproxy).
+Go differs from Python's libraries in three ways: loopback addresses never use a proxy, NO_PROXY accepts CIDR ranges
+(10.0.0.0/8) and ports, and upper-case variables take precedence (golang.org/x/net/http/httpproxy).
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ _SOCKS = ("socks5", "socks5h")
 
 
 def is_url(text: str, *schemes: str) -> bool:
-    """Whether a text is a URL with a host, a valid port and one of `schemes`."""
+    """Return whether `text` is a URL with a host, a valid port and one of the given schemes."""
     try:
         parts = urlsplit(text)
         return parts.scheme.lower() in schemes and bool(parts.hostname) and parts.port != 0
@@ -39,37 +38,38 @@ def is_url(text: str, *schemes: str) -> bool:
 
 
 def of_environment(url: str, environ: Mapping[str, str] | None = None) -> str | None:
-    """Return the proxy URL for `url` from HTTP_PROXY, HTTPS_PROXY and NO_PROXY; None means a direct connection.
+    """Return the proxy for `url` according to HTTP_PROXY, HTTPS_PROXY and NO_PROXY, or None to connect directly.
 
-    Raises BevelError(USAGE) if a variable holds no valid address.
+    Raise BevelError(USAGE) if the proxy variable is not a valid address.
     """
     environ = os.environ if environ is None else environ
     parts = urlsplit(url)
     scheme = parts.scheme.lower()
     host = _to_ascii(parts.hostname or "")
     proxy = _read_variable(environ, f"{scheme}_proxy") if scheme in _PORTS else ""
-    if not proxy or (scheme == "http" and environ.get("REQUEST_METHOD")):  # a CGI script's HTTP_PROXY is a header
+    # Under CGI, HTTP_PROXY comes from a request header.
+    if not proxy or (scheme == "http" and environ.get("REQUEST_METHOD")):
         return None
-    if _is_excepted(host, parts.port or _PORTS[scheme], _read_variable(environ, "no_proxy")):
+    if _should_bypass_proxy(host, parts.port or _PORTS[scheme], _read_variable(environ, "no_proxy")):
         return None
     proxy = proxy if re.match(r"[a-zA-Z][a-zA-Z0-9+.-]*://[^/]", proxy) else f"http://{proxy}"
     if not is_url(proxy, "http", "https", *_SOCKS):
         variable = f"{scheme}_proxy"
         raise BevelError(
             Code.USAGE,
-            f"The variable {variable.upper()} does not contain a proxy address.",
-            remedy=f"Correct it, or remove it: unset {variable.upper()} {variable}",
+            f"{variable.upper()} is not a valid proxy address.",
+            remedy=f"Fix the variable, or run: unset {variable.upper()} {variable}",
         )
     return proxy
 
 
 def is_loopback(url: str) -> bool:
-    """Whether a URL has a loopback host, by its spelling."""
+    """Return whether a URL's host is localhost or a loopback address, without resolving it."""
     return is_loopback_host(urlsplit(url).hostname or "")
 
 
 def is_loopback_host(host: str) -> bool:
-    """Whether a host name or address is loopback by its spelling. No name is resolved."""
+    """Return whether `host` is localhost or a loopback address, without resolving it."""
     address = _parse_address(host)
     return host == "localhost" or (address is not None and address.is_loopback)
 
@@ -77,10 +77,10 @@ def is_loopback_host(host: str) -> bool:
 def make_connector(
     proxy: str | None, *, tls: ssl.SSLContext | None, server_name: str | None = None
 ) -> aiohttp.TCPConnector:
-    """Return an aiohttp connector for `proxy`, or for direct connections. SOCKS proxies resolve host names themselves.
+    """Return an aiohttp connector for `proxy`, or for direct connections. With SOCKS, the proxy resolves hostnames.
 
-    An HTTP proxy must also be named in each request (`for_request`). If `tls` is None, the system's certificate
-    authorities are used.
+    An HTTP proxy must also be passed with each request (see `for_request`). If `tls` is None, the system's CAs are
+    used.
     """
     import aiohttp
 
@@ -108,7 +108,10 @@ def make_connector(
 async def send_request(
     method: str, url: str, tls: ssl.SSLContext, seconds: float, **options: Any
 ) -> AsyncIterator[aiohttp.ClientResponse]:
-    """Send one request through the environment's proxy. The `options` are aiohttp's, and so are the errors."""
+    """Send a request through the proxy configured in the environment.
+
+    `options` go to aiohttp, whose errors propagate.
+    """
     import aiohttp
 
     proxy = of_environment(url)
@@ -121,12 +124,12 @@ async def send_request(
 
 
 def dial(proxy: str, host: str, port: int, *, timeout: float) -> socket.socket:
-    """Open a connection through a SOCKS proxy, for blocking libraries. Raises OSError."""
+    """Open a blocking socket through a SOCKS proxy. Raise OSError on failure."""
     from python_socks import ProxyError, ProxyType
     from python_socks.sync import Proxy
 
     parts = urlsplit(proxy)
-    through = Proxy(
+    socks_proxy = Proxy(
         ProxyType.SOCKS5,
         parts.hostname or "",
         parts.port or 1080,
@@ -135,7 +138,7 @@ def dial(proxy: str, host: str, port: int, *, timeout: float) -> socket.socket:
         rdns=True,
     )
     try:
-        connection: socket.socket = through.connect(host, port, timeout=timeout)
+        connection: socket.socket = socks_proxy.connect(host, port, timeout=timeout)
     except ProxyError as error:
         raise ConnectionError(f"the proxy {parts.hostname} failed to connect: {error}") from None
     return connection
@@ -147,7 +150,7 @@ def for_request(proxy: str | None) -> str | None:
 
 
 def _expect_server_name(tls: ssl.SSLContext, name: str) -> ssl.SSLContext:
-    """Make the TLS context check certificates against `name`. The SOCKS connector would check the host of the URL."""
+    """Make the TLS context verify certificates against `name`, instead of the URL's host as the SOCKS connector would."""
     wrap = tls.wrap_bio
 
     def wrap_bio(*streams: Any, **options: Any) -> ssl.SSLObject:
@@ -174,18 +177,18 @@ def _to_ascii(host: str) -> str:
         return host.lower()
 
 
-def _is_excepted(host: str, port: int, exceptions: str) -> bool:
-    """Whether `host` is loopback, or NO_PROXY matches it."""
+def _should_bypass_proxy(host: str, port: int, exceptions: str) -> bool:
+    """Return whether `host` bypasses the proxy because it is loopback or matches NO_PROXY."""
     entries = [entry.strip().lower() for entry in exceptions.split(",") if entry.strip()]
     if is_loopback_host(host) or "*" in entries:
         return True
     address = _parse_address(host)
     if address is not None:
-        return any(_names_address(entry, address, port) for entry in entries)
-    return any(_names_host(entry, host, port) for entry in entries)
+        return any(_matches_address(entry, address, port) for entry in entries)
+    return any(_matches_host(entry, host, port) for entry in entries)
 
 
-def _names_address(entry: str, address: Address, port: int) -> bool:
+def _matches_address(entry: str, address: Address, port: int) -> bool:
     if re.search(r"/\d+$", entry):
         try:
             return address in ipaddress.ip_network(entry, strict=False)
@@ -195,10 +198,10 @@ def _names_address(entry: str, address: Address, port: int) -> bool:
     return _parse_address(name) == address and entry_port in (None, port)
 
 
-def _names_host(entry: str, host: str, port: int) -> bool:
-    """Whether a NO_PROXY entry matches a host.
+def _matches_host(entry: str, host: str, port: int) -> bool:
+    """Return whether a NO_PROXY entry matches a host.
 
-    ``example.com`` matches the host and its subdomains, ``.example.com`` and ``*.example.com`` only the subdomains.
+    ``example.com`` matches that host and its subdomains. ``.example.com`` and ``*.example.com`` match only subdomains.
     """
     name, entry_port = _split_port(entry)
     if not name or _parse_address(name) is not None or entry_port not in (None, port):
@@ -208,10 +211,16 @@ def _names_host(entry: str, host: str, port: int) -> bool:
 
 
 def _split_port(entry: str) -> tuple[str, int | None]:
-    """Split ``host``, ``host:port``, ``[address]:port`` or a bare IPv6 address into host and port. ``host:`` has no port,
-    as in Go."""
+    """Split ``host``, ``host:port``, ``[address]:port`` or a bare IPv6 address into a host and a port.
+
+    As in Go, ``host:`` has no port.
+    """
     match = re.fullmatch(r"(?:\[([^\]]*)\]|([^:]*)):(\d*)", entry)
-    return (match[1] or match[2] or "", int(match[3]) if match[3] else None) if match else (entry, None)
+    if match is None:
+        return entry, None
+    host = match[1] or match[2] or ""
+    port = int(match[3]) if match[3] else None
+    return host, port
 
 
 def _parse_address(text: str) -> Address | None:

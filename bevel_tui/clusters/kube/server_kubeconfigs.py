@@ -1,4 +1,6 @@
-"""Remedies for users who work on a server of their cluster, where the kubeconfig is in an unusual place and belongs to root."""
+"""Remedies for users who run bevel-tui on a cluster node, where the kubeconfig is root-owned and in a non-standard
+location.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +10,7 @@ from pathlib import Path
 
 from bevel_tui.records.text.shell import quoted
 
-#: where k3s, RKE2, kubeadm, MicroK8s and k0s write their kubeconfig. Only their own kubectl finds it there
+#: Where k3s, RKE2, kubeadm, MicroK8s and k0s write their kubeconfig. Only their bundled kubectl looks there.
 _SERVER_FILES = (
     "/etc/rancher/k3s/k3s.yaml",
     "/etc/rancher/rke2/rke2.yaml",
@@ -19,20 +21,21 @@ _SERVER_FILES = (
 
 
 def advise_missing_kubeconfig(server_files: Sequence[str] = _SERVER_FILES) -> str:
-    """Return the remedy for a user without any context."""
-    path = next(filter(os.path.exists, server_files), None)  # unlike Path.exists, it accepts a forbidden folder
+    """Return the remedy to show when there are no kubeconfig contexts."""
+    # Unlike Path.exists, this does not raise for an unreadable folder.
+    path = next(filter(os.path.exists, server_files), None)
     if path is None:
         return (
             "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, run: "
             "bevel-tui deploy --preset besu-haproxy --sandbox"
         )
     if os.access(path, os.R_OK):
-        return f"This machine has a cluster. To use it, run: export KUBECONFIG={quoted(path)}"
-    return f"This machine has a cluster. {advise_private_copy(Path(path))}"
+        return f"This machine runs a cluster. To use it, run: export KUBECONFIG={quoted(path)}"
+    return f"This machine runs a cluster. {advise_private_copy(Path(path))}"
 
 
 def advise_private_copy(path: Path) -> str:
-    """Return the remedy for a kubeconfig that the user may not read."""
+    """Return the remedy for a kubeconfig that the user does not have permission to read."""
     return (
         f'Make a copy that only you can read: sudo install -m 600 -o "$(id -u)" {quoted(path)} ~/cluster.kubeconfig && '
         "export KUBECONFIG=~/cluster.kubeconfig"

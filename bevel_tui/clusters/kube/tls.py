@@ -1,7 +1,7 @@
-"""TLS contexts with Go's rules for certificates, so that bevel-tui trusts the same clusters as kubectl.
+"""Create TLS contexts that follow Go's certificate rules, so that bevel-tui trusts the same clusters as kubectl.
 
-Since Python 3.13 the default rules are stricter than Go's: authorities without key identifiers (Amazon EKS) or without
-keyUsage (MicroK8s) are refused. Before 3.13, an intermediate authority was not accepted as a trust anchor.
+Python 3.13 and later are stricter than Go by default, and reject CAs without key identifiers (Amazon EKS) or without
+keyUsage (MicroK8s). Earlier versions do not accept an intermediate CA as a trust anchor.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-
 
 
 def client_context(authority: bytes | None = None) -> ssl.SSLContext:
-    """Return a context that trusts the PEM certificates in `authority`, or those of the system.
+    """Return a TLS context that trusts the PEM certificates in `authority`, or the system's CAs if it is None.
 
-    Raises ValueError if `authority` holds none.
+    Raise ValueError if `authority` contains no certificates.
     """
     if authority is None:
         return as_go(ssl.create_default_context(cafile=find_fallback_roots()))
@@ -25,7 +25,10 @@ def client_context(authority: bytes | None = None) -> ssl.SSLContext:
 
 
 def find_fallback_roots() -> str | None:
-    """Mozilla's authorities, if this Python has none and the user names none. The installer for macOS leaves it so."""
+    """Return the path of Mozilla's CA bundle if Python has no default CAs and the user has not configured any.
+
+    This is the case with the macOS installer. Otherwise, return None.
+    """
     paths = ssl.get_default_verify_paths()
     is_named = paths.openssl_cafile_env in os.environ or paths.openssl_capath_env in os.environ
     if paths.cafile or paths.capath or is_named or sys.platform == "win32":
@@ -36,7 +39,7 @@ def find_fallback_roots() -> str | None:
 
 
 def extract_certificates(pem: bytes) -> str:
-    """Return the certificates of a PEM file, without keys, comments and other text. Raises ValueError."""
+    """Return only the certificate blocks of a PEM file. Raise ValueError if there are none."""
     pem_blocks = _CERTIFICATE.findall(pem)
     if not pem_blocks:
         raise ValueError("the certificate authority data contains no PEM certificate")
@@ -44,9 +47,9 @@ def extract_certificates(pem: bytes) -> str:
 
 
 def as_go(context: ssl.SSLContext) -> ssl.SSLContext:
-    """Set Go's rules for certificates (crypto/x509) on the context and return it.
+    """Configure a TLS context with Go's certificate rules (crypto/x509), and return it.
 
-    Every given authority is a trust anchor, extensions may be missing, and the common name is not used as a host name.
+    Every configured CA is a trust anchor, extensions are optional, and the common name is never used as a hostname.
     """
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN

@@ -1,7 +1,7 @@
-"""HTTP requests to one API server, with credentials, retries and errors. `clusters.kube.client` interprets the responses.
+"""Send HTTP requests to an API server, handling credentials, retries and errors.
 
-Requests, watches and streams all begin in `authorize`, so each of them gets a valid credential. `api_errors` says which
-errors are transient.
+`clusters.kube.client` interprets the responses. Requests, watches and streams all call `authorize` first, so they
+always use a valid credential. `api_errors` defines which errors are transient.
 """
 
 from __future__ import annotations
@@ -29,20 +29,20 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-#: field manager of server-side apply, and user agent
+#: the field manager for server-side apply, also used as the user agent
 FIELD_MANAGER = "bevel-tui"
-_TRIES = 4
-#: timeout in seconds for a response; listing all objects of a large cluster takes long
+_MAX_ATTEMPTS = 4
+#: response timeout in seconds; listing all the objects in a large cluster can be slow
 RESPONSE_TIMEOUT = 60.0
-#: timeout in seconds for the first response, which shows whether the cluster responds; the request is sent twice
+#: timeout in seconds for the initial request, which checks that the cluster is responding and is retried once
 FIRST_RESPONSE_TIMEOUT = 10.0
 
-#: Reads whether a write has taken effect. Returns its result, or None if it has not.
+#: checks whether a write took effect, and returns its result or None
 FindResult = Callable[[], Awaitable[MutableObject | None]]
 
 
-class _FailedAttempt(Exception):  # noqa: N818 - it says what happened
-    """One attempt of a request has failed. `is_uncertain`: the server may have carried it out."""
+class _FailedAttempt(Exception):  # noqa: N818 - named after the event
+    """A single attempt at a request failed. `is_uncertain` means that the server may still have processed it."""
 
     def __init__(self, error: ApiError, pause: float, *, is_uncertain: bool, is_timeout: bool = False) -> None:
         self.error = error
@@ -52,17 +52,17 @@ class _FailedAttempt(Exception):  # noqa: N818 - it says what happened
 
 
 class Transport:
-    """Connection pool of one context. It opens no connection before the first request."""
+    """The connection pool for a context. It does not connect until the first request."""
 
     def __init__(self, credentials: Credentials) -> None:
         self.context = credentials.context
         self.server = credentials.server
-        #: field manager of this client; the sandbox's controllers use other names
+        #: this client's field manager; the sandbox's controllers override it
         self.manager = FIELD_MANAGER
         self.credentials = credentials
 
     async def close(self) -> None:
-        """Close all connections. Watches end."""
+        """Close all connections, which also stops any watches."""
         await self.credentials.close()
 
     async def request(
@@ -78,16 +78,17 @@ class Transport:
         seconds: float | None = None,
         find_result: FindResult | None = None,
     ) -> Any:
-        """Send one request and return the response as JSON, or as text with `raw`. `seconds` limits one attempt.
+        """Send a request and return the response as JSON, or as text with `raw`. Raise ApiError on failure.
 
-        The request is retried a few times after a transient error, and once after a timeout. If a write may have taken
-        effect, `find_result` checks that first. Without it, only idempotent writes are retried. Raises ApiError.
+        `seconds` is the timeout for each attempt. The request is retried a few times after transient errors, and once
+        after a timeout. If a write may already have taken effect, `find_result` is called to check before retrying.
+        Without `find_result`, only idempotent writes are retried.
         """
         import aiohttp
 
         seconds = seconds or RESPONSE_TIMEOUT
         timeout = aiohttp.ClientTimeout(total=seconds, sock_connect=min(seconds, 10))
-        is_repeatable = find_result is not None or (method != "POST" and "json-patch" not in content_type)
+        is_retryable = find_result is not None or (method != "POST" and "json-patch" not in content_type)
         failures: list[_FailedAttempt] = []
         while True:
             sending = self.open(
@@ -97,12 +98,12 @@ class Transport:
                 return await _read_response(sending, len(failures), raw=raw)
             except _FailedAttempt as failure:
                 failures.append(failure)
-            may_repeat = _may_repeat(method, failures, is_repeatable=is_repeatable)
-            if may_repeat:
+            should_retry = _should_retry(method, failures, is_retryable=is_retryable)
+            if should_retry:
                 await asyncio.sleep(failures[-1].pause)
             if find_result is not None and (result := await _check_uncertain_write(find_result, failures)):
                 return result
-            if not may_repeat:
+            if not should_retry:
                 raise failures[-1].error
 
     async def open(
@@ -116,9 +117,10 @@ class Transport:
         timeout: aiohttp.ClientTimeout | None = None,  # noqa: ASYNC109 - aiohttp's own
         accept: str | None = None,
     ) -> aiohttp.ClientResponse:
-        """Send one request and return the response, with the body unread and any status. A refused credential is renewed.
+        """Send a request and return the response without reading its body or checking its status.
 
-        Raises aiohttp's errors, and ApiError if a login fails.
+        If the credential is rejected, renew it and try again. Raise ApiError if a login fails. Errors from aiohttp
+        propagate.
         """
         import aiohttp
 
@@ -127,19 +129,19 @@ class Transport:
             headers = self._build_headers(credential)
             headers.update({"Accept": accept or "application/json", "Content-Type": content_type})
             with log_duration(log, f"{self.context}: {method} {_add_query(path, query)}") as entry:
-                answer = await self.credentials.http_client.request(  # type: ignore[no-untyped-call]
+                rest_response = await self.credentials.http_client.request(  # type: ignore[no-untyped-call]
                     method,
                     self._build_url(path, query),
                     headers=headers,
                     body=body,
                     _request_timeout=timeout or aiohttp.ClientTimeout(total=RESPONSE_TIMEOUT, sock_connect=10),
                 )
-                response: aiohttp.ClientResponse = answer.response
+                response: aiohttp.ClientResponse = rest_response.response
                 entry.result = str(response.status)
             if response.status != 401:
                 credential.is_accepted = True
                 break
-            await response.read()  # this releases the connection, and keeps the server's message
+            await response.read()  # releases the connection while preserving the server's message
             refused = credential
             if not may_renew or (credential := await self.authorize(refused)) is refused:
                 break
@@ -148,14 +150,14 @@ class Transport:
     async def websocket(
         self, path: str, *, query: Sequence[tuple[str, str]], protocols: Sequence[str]
     ) -> aiohttp.ClientWebSocketResponse:
-        """Open a WebSocket to a pod's subresource, with one of the subprotocols. Raises ApiError."""
+        """Open a WebSocket to a pod's subresource, using one of the given subprotocols. Raise ApiError on failure."""
         import aiohttp
 
         credential = await self.authorize()
         url = self._build_url(path, query)
         for may_renew in (True, False):
             try:
-                # the query is not logged, because it has the command of an exec
+                # The query is not logged because it contains the exec command.
                 with log_duration(log, f"{self.context}: WebSocket {path}"):
                     socket = await self.credentials.http_client.open_websocket(
                         url, self._build_headers(credential), protocols
@@ -171,14 +173,14 @@ class Transport:
                 break
             credential = await self.authorize(credential)
         namespace, _, pod, subresource = path.split("/")[-4:]
-        if status == 403:  # a WebSocket begins with GET, and newer servers also demand the verb of kubectl
+        if status == 403:  # a WebSocket starts with a GET, and newer servers also require `create`, which kubectl uses
             raise ApiError(
-                403, "", f"you lack the rights get and create for pods/{subresource} in namespace {namespace}"
+                403, "", f"you need get and create permissions on pods/{subresource} in namespace {namespace}"
             )
-        raise ApiError(status, "", f"the cluster refused pods/{subresource} of pod {namespace}/{pod} (HTTP {status})")
+        raise ApiError(status, "", f"the cluster rejected {subresource} for pod {namespace}/{pod} (HTTP {status})")
 
     async def authorize(self, refused: Credential | None = None) -> Credential:
-        """Return a valid credential, after a login if necessary. Raises ApiError."""
+        """Return a valid credential, logging in if necessary. Raise ApiError on failure."""
         try:
             return await self.credentials.prepare(refused)
         except BevelError as error:
@@ -190,7 +192,7 @@ class Transport:
     def _build_headers(self, credential: Credential) -> CIMultiDict[str]:
         from multidict import CIMultiDict
 
-        # Impersonation repeats a header for each group.
+        # Impersonation sends the same header once per group.
         return CIMultiDict([("User-Agent", FIELD_MANAGER), *self.credentials.list_headers(credential)])
 
 
@@ -198,19 +200,19 @@ def _add_query(path: str, query: Mapping[str, str] | Sequence[tuple[str, str]] |
     return f"{path}?{urlencode(query)}" if query else path
 
 
-def _may_repeat(method: str, failures: Sequence[_FailedAttempt], *, is_repeatable: bool) -> bool:
+def _should_retry(method: str, failures: Sequence[_FailedAttempt], *, is_retryable: bool) -> bool:
     last = failures[-1]
-    if len(failures) == _TRIES or sum(failure.is_timeout for failure in failures) > 1:
+    if len(failures) == _MAX_ATTEMPTS or sum(failure.is_timeout for failure in failures) > 1:
         return False
-    if last.is_uncertain and not is_repeatable:
+    if last.is_uncertain and not is_retryable:
         return False
     return last.error.is_transient or (method == "GET" and last.error.status == 500)
 
 
 async def _check_uncertain_write(find_result: FindResult, failures: Sequence[_FailedAttempt]) -> MutableObject | None:
-    """Return the result of a write if one of its attempts has taken effect. Raises ApiError if that cannot be read.
+    """Return the result of a write if any attempt took effect, or None. Raise ApiError if the check fails transiently.
 
-    An earlier attempt may take effect late, which makes the last one fail with a conflict.
+    An earlier attempt can take effect late, causing the last one to fail with a conflict.
     """
     if not any(failure.is_uncertain for failure in failures):
         return None
@@ -219,11 +221,14 @@ async def _check_uncertain_write(find_result: FindResult, failures: Sequence[_Fa
     except ApiError as error:
         if error.is_transient:
             raise failures[-1].error from None
-        return None  # the user may lack the right to read
+        return None  # the user may not have read permission
 
 
 async def _read_response(sending: Awaitable[aiohttp.ClientResponse], attempt: int, *, raw: bool) -> Any:
-    """Raises _FailedAttempt, and ApiError if the server is not an API server or a login fails."""
+    """Await a response and return its body, or raise _FailedAttempt.
+
+    Raise ApiError instead if a login fails or the server is not a Kubernetes API server.
+    """
     import aiohttp
 
     try:
@@ -243,10 +248,7 @@ async def _read_response(sending: Awaitable[aiohttp.ClientResponse], attempt: in
 
 
 def retry_after(header: str | None, attempt: int) -> float:
-    """Return the seconds until the next attempt.
-
-    This is the value of the header (at most 30), or else a time that grows with `attempt`.
-    """
+    """Return how many seconds to wait before retrying: the Retry-After value (at most 30), or an exponential backoff."""
     try:
         return min(float(header or ""), 30.0)
     except ValueError:
@@ -256,20 +258,22 @@ def retry_after(header: str | None, attempt: int) -> float:
 def _describe_error(error: BaseException) -> ApiError:
     import aiohttp
 
-    message = "no response in time" if isinstance(error, TimeoutError) else str(error) or type(error).__name__
+    message = (
+        "the server did not respond in time" if isinstance(error, TimeoutError) else str(error) or type(error).__name__
+    )
     if isinstance(error, aiohttp.ClientConnectorCertificateError):
         cause = getattr(error.certificate_error, "verify_message", error.certificate_error)
         return ApiError(0, UNTRUSTED, f"the certificate of {error.host}:{error.port} is not trusted: {cause}")
     if isinstance(error, aiohttp.ClientConnectorError) and error.os_error.errno is not None:
         number = error.os_error.errno
         reason = error.os_error.strerror or ""
-        # asyncio puts the address in place of the reason; errors of name resolution have their own numbers
+        # asyncio replaces the reason with the address, so look it up by errno. DNS errors have their own numbering.
         message = f"{error.host}:{error.port}: {os.strerror(number) if number > 0 else reason}"
     return ApiError(0, "Unreachable", message)
 
 
 async def read_document(response: aiohttp.ClientResponse) -> MutableObject:
-    """Return the JSON object of a successful response. Raises ApiError if it has none."""
+    """Return the JSON object in a successful response, or raise ApiError if the body is anything else."""
     text = await response.text(errors="replace")
     try:
         document = json.loads(text)
@@ -282,14 +286,16 @@ async def read_document(response: aiohttp.ClientResponse) -> MutableObject:
 
 
 async def read_refusal(response: aiohttp.ClientResponse) -> ApiError:
-    """Return the error for a response with status 400 or higher."""
+    """Convert a response with status 400 or higher into an ApiError."""
     text = await response.text(errors="replace")
-    if response.content_type == "text/html":  # its 404 must not count as an absent object
+    if response.content_type == "text/html":  # a 404 from a web server does not mean that the object is missing
         status = 0 if response.status == 404 else response.status
         return ApiError(status, "NotKubernetes", _describe_other_server(response, text))
     try:
-        answer = json.loads(text)
-        return ApiError(response.status, str(answer.get("reason", "")), str(answer.get("message", text[:500])))
+        status_object = json.loads(text)
+        return ApiError(
+            response.status, str(status_object.get("reason", "")), str(status_object.get("message", text[:500]))
+        )
     except (ValueError, AttributeError):
         return ApiError(response.status, response.reason or "", text.strip()[:500] or f"HTTP {response.status}")
 
@@ -298,6 +304,6 @@ def _describe_other_server(response: aiohttp.ClientResponse, text: str) -> str:
     title = re.search(r"<title>([^<]{1,80})</title>", text[:10_000], re.IGNORECASE)
     content = f"the page {' '.join(title[1].split())!r}" if title else response.content_type
     return (
-        f"the answer of {response.url.host} is not from a Kubernetes API server (HTTP {response.status}, {content}). "
-        "A proxy or a login page may be in between"
+        f"{response.url.host} did not respond like a Kubernetes API server (HTTP {response.status}, {content}). "
+        "A proxy or a login page may be intercepting requests"
     )

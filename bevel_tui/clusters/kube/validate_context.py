@@ -1,7 +1,7 @@
-"""Validation of a context before any change: whether kubectl and Helm can use it, and if not, the reason.
+"""Check that kubectl and Helm can use a context before making any change, and explain why if they cannot.
 
-The rules are those of client-go (tools/clientcmd/validation.go, rest/transport.go, plugin/pkg/client/auth). No request
-is sent to the cluster. Files that an entry refers to are only checked for read access.
+The rules follow client-go (tools/clientcmd/validation.go, rest/transport.go, plugin/pkg/client/auth). No requests are
+sent to the cluster, and files that an entry refers to are only checked for readability.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ from bevel_tui.records.text.shell import quoted
 EXEC_VERSIONS = ("client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1")
 _MODES = ("Never", "IfAvailable", "Always")
 CORRECT_ENTRY = "Fetch the kubeconfig from the provider again, or correct the entry."
-#: the output has private keys, so it goes into a private file
+#: the output contains private keys, so the file must be private
 _SAVE_KUBECONFIG = "(umask 077; kubectl config view --raw --flatten > flat.kubeconfig)"
-#: what `kubectl config view` without --raw writes instead of secrets
+#: the placeholders that `kubectl config view` prints for secrets unless --raw is given
 _HIDDEN = ("DATA+OMITTED", "REDACTED")
-#: login methods that client-go has removed, and the command that configures the replacement
+#: auth providers that were removed from client-go, with instructions for setting up the replacement
 _REMOVED = {
     "gcp": "Install gke-gcloud-auth-plugin, then run: gcloud container clusters get-credentials CLUSTER --location LOCATION",
     "azure": "Install kubelogin, then run: kubelogin convert-kubeconfig -l azurecli",
@@ -33,7 +33,7 @@ _REMOVED = {
 
 @dataclass(frozen=True, slots=True)
 class ContextEntry:
-    """The cluster and the user of a context, with absolute paths. The user may be empty."""
+    """A context's cluster and user entries, with absolute paths. The user entry may be empty."""
 
     context: str
     cluster: JsonView = field(repr=False)
@@ -41,16 +41,17 @@ class ContextEntry:
 
 
 def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
-    """Return the cluster and the user of a context that kubectl and Helm can use.
+    """Return a context's cluster and user entries, after checking that kubectl and Helm can use them.
 
-    Raises BevelError(CONTEXT_UNKNOWN), or BevelError(KUBECONFIG) with the first reason why they cannot use it.
+    Raise BevelError(CONTEXT_UNKNOWN) if the context does not exist, or BevelError(KUBECONFIG) for the first problem
+    found.
     """
     context = kubeconfig.context(name)
-    lacking = kubeconfig.lacks(context)
-    if lacking:
+    missing = kubeconfig.lacks(context)
+    if missing:
         raise BevelError(
             Code.KUBECONFIG,
-            f"The context {name!r} refers to {lacking}.",
+            f"The context {name!r} refers to {missing}.",
             remedy="Add it to the kubeconfig, or correct the context: "
             f"kubectl config set-context {quoted(name)} --cluster=... --user=...",
         )
@@ -70,7 +71,7 @@ Reasons = Iterator[tuple[str, str]]
 
 
 def has_data(body: JsonView, key: str) -> bool:
-    """Whether an entry has a certificate or a key, as a file or in itself."""
+    """Return whether an entry provides a certificate or key, either inline or as a file."""
     return body.flag(key) or body.flag(f"{key}-data")
 
 
@@ -79,7 +80,7 @@ def _check_cluster(cluster: JsonView) -> Reasons:
     proxy = cluster.get("proxy-url")
     if proxy and not proxies.is_url(proxy, "http", "https", "socks5"):
         yield "has a proxy-url that does not start with http://, https:// or socks5://", "Correct its proxy-url."
-    yield from _one_source(cluster, "certificate-authority")
+    yield from _check_single_source(cluster, "certificate-authority")
     yield from _check_readable(cluster, "certificate-authority")
     if has_data(cluster, "certificate-authority") and cluster.flag("insecure-skip-tls-verify"):
         yield (
@@ -102,8 +103,8 @@ def _check_user(user: JsonView) -> Reasons:
 
 
 def _check_client_certificate(user: JsonView) -> Reasons:
-    yield from _one_source(user, "client-certificate")
-    yield from _one_source(user, "client-key")
+    yield from _check_single_source(user, "client-certificate")
+    yield from _check_single_source(user, "client-key")
     if not has_data(user, "client-key"):
         yield "has a client certificate without its key", CORRECT_ENTRY
     yield from _check_readable(user, "client-certificate")
@@ -132,11 +133,11 @@ def _check_exec_plugin(plugin: JsonView) -> Reasons:
     if version not in EXEC_VERSIONS:
         yield (
             f"logs in with an exec plugin that uses API version {version}, which kubectl and Helm no longer accept",
-            _renewal_instructions(str(command)),
+            _advise_plugin_update(str(command)),
         )
     mode = plugin.get("interactiveMode")
     if mode and mode not in _MODES:
-        yield f"has the interactiveMode {mode!r}", f"Use one of {', '.join(_MODES)}."
+        yield f"has an invalid interactiveMode, {mode!r}", f"Use one of {', '.join(_MODES)}."
     if not mode and version == EXEC_VERSIONS[0]:
         yield (
             f"logs in with an exec plugin that uses API version {version} but does not specify interactiveMode",
@@ -144,12 +145,12 @@ def _check_exec_plugin(plugin: JsonView) -> Reasons:
         )
 
 
-def _renewal_instructions(command: str) -> str:
-    """Return instructions to get a current entry for a plugin."""
+def _advise_plugin_update(command: str) -> str:
+    """Return instructions for updating an outdated plugin entry."""
     name = Path(command).name
     if name in ("aws", "aws-iam-authenticator"):
         return "Update the entry with AWS CLI 2: aws eks update-kubeconfig --name CLUSTER --region REGION"
-    return f"Update {name}, and change its apiVersion to {EXEC_VERSIONS[1]}; or fetch the kubeconfig from the provider again."
+    return f"Update {name} and change its apiVersion to {EXEC_VERSIONS[1]}, or fetch the kubeconfig from the provider again."
 
 
 def _check_auth_provider(provider: JsonView) -> Reasons:
@@ -157,9 +158,9 @@ def _check_auth_provider(provider: JsonView) -> Reasons:
     if not name:
         yield "has an auth-provider without a name", CORRECT_ENTRY
     if name in _REMOVED:
-        yield f"logs in with the auth-provider {name}, which kubectl and Helm no longer support", _REMOVED[str(name)]
+        yield f"uses auth-provider {name}, which kubectl and Helm no longer support", _REMOVED[str(name)]
     if name != "oidc":
-        yield f"has the auth-provider {name!r}, which kubectl and Helm do not support", CORRECT_ENTRY
+        yield f"uses auth-provider {name!r}, which kubectl and Helm do not support", CORRECT_ENTRY
     for key in ("idp-issuer-url", "client-id"):
         if not provider.flag("config", key):
             yield f"has an auth-provider without {key}", CORRECT_ENTRY
@@ -170,11 +171,11 @@ def _check_hidden_values(body: JsonView) -> Reasons:
         if value in _HIDDEN:
             yield (
                 f"contains {value} instead of its {key}, because `kubectl config view` hides secrets",
-                f"Save the kubeconfig again on a machine where the context works: {_SAVE_KUBECONFIG}",
+                f"Export the kubeconfig again on a machine where the context works: {_SAVE_KUBECONFIG}",
             )
 
 
-def _one_source(body: JsonView, key: str) -> Reasons:
+def _check_single_source(body: JsonView, key: str) -> Reasons:
     if body.get(key) and body.get(f"{key}-data"):
         yield f"has both {key} and {key}-data", "Delete the outdated field."
 
@@ -189,7 +190,7 @@ def _check_readable(body: JsonView, key: str) -> Reasons:
     except OSError as error:
         reason = (error.strerror or "it cannot be read").lower()
     yield (
-        f"refers to the {key} {path}, which cannot be read: {reason}",
-        "Copy the file to that path, or save a kubeconfig that contains the certificates on a machine where the "
+        f"refers to {key} {path}, which cannot be read: {reason}",
+        "Copy the file to that path, or export a self-contained kubeconfig on a machine where the "
         f"context works: {_SAVE_KUBECONFIG}",
     )

@@ -1,6 +1,6 @@
-"""Clusters on the user's machine, for `deploy --local`: a thin layer over kind.
+"""Run clusters on the user's machine for `deploy --local`. This is a thin layer over kind.
 
-Each cluster is one container. Its address serves as the address of the gateway, so no load balancer runs. CoreDNS answers for the
-domains, so no DNS zone is needed. On macOS and Windows, and with a rootless engine, the host cannot reach containers' addresses. So
-on every system it uses only ports that are published on loopback.
+Each cluster is a single container whose IP address doubles as the gateway address, so no load balancer is needed.
+CoreDNS serves the domains, so no DNS zone is needed either. The host cannot reach container addresses on macOS, on
+Windows or with a rootless engine, so on every platform it connects only through ports published on loopback.
 """

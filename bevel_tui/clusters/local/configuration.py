@@ -1,4 +1,4 @@
-"""The configuration of kind, CoreDNS and containerd, and the kubeconfig. All functions are pure."""
+"""Generate the kubeconfig and the configuration for kind, CoreDNS and containerd. All functions are pure."""
 
 from __future__ import annotations
 
@@ -10,12 +10,13 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.names_and_ports import p2p_range
 
-#: containerd reads the address of each registry from a folder below this one
+#: containerd reads each registry's address from a subfolder of this folder
 REGISTRY_FOLDER = "/etc/containerd/certs.d"
-#: ports of the p2p range that are published for nodes that are added later; docker runs a process for each
+#: how many p2p ports to publish in advance for nodes added later; docker runs one process per port
 _SPARE_PORTS = 41
 
-#: One node needs no leader. With an election, both programs exit on a busy machine, and wait for their own lease after a restart.
+#: Leader election is unnecessary with a single node. With it, the controller manager and the scheduler exit when the
+#: machine is busy, and then wait for their own lease after restarting.
 _NO_ELECTION = """\
 kind: ClusterConfiguration
 controllerManager: {extraArgs: {leader-elect: "false"}}
@@ -47,7 +48,10 @@ _DOMAIN_ZONE = """\
 
 
 def list_node_ports(network: Network, plan: Plan, cluster: str) -> list[int]:
-    """Return the ports of a node that this machine needs. A container cannot publish more ports later."""
+    """Return the kind node's ports to publish on this machine.
+
+    A container cannot publish more ports once it is created.
+    """
     ports = {endpoint.port for endpoint in plan.endpoints if endpoint.cluster == cluster and endpoint.exposed}
     p2p_ports = p2p_range(network)
     if not ports.isdisjoint(p2p_ports):
@@ -65,7 +69,7 @@ def build_kind_config(cluster: LocalCluster) -> dict[str, object]:
     return {
         "kind": "Cluster",
         "apiVersion": "kind.x-k8s.io/v1alpha4",
-        # with the host's search domains, pods would ask the host's resolver before they find a name of the ledger
+        # With the host's search domains, pods would query the host's resolver before resolving a ledger hostname.
         "networking": {"apiServerAddress": LOOPBACK, "apiServerPort": cluster.ports[API_PORT], "dnsSearch": []},
         "nodes": [{"role": "control-plane", "extraPortMappings": mappings}],
         "kubeadmConfigPatches": [_NO_ELECTION],
@@ -76,12 +80,12 @@ def build_kind_config(cluster: LocalCluster) -> dict[str, object]:
 
 
 def render_corefile(domains: Mapping[str, str]) -> str:
-    """Return CoreDNS's configuration, with the address of all names in each domain."""
+    """Return a CoreDNS configuration that resolves every name in each domain to that domain's address."""
     return _CLUSTER_ZONE + "".join(_DOMAIN_ZONE % entry for entry in sorted(domains.items()))
 
 
 def merge_kubeconfigs(documents: Mapping[str, Mapping[str, Any]]) -> dict[str, object]:
-    """Return one kubeconfig. `documents` are those of kind, by the name that their context gets."""
+    """Merge kind's kubeconfigs into one. `documents` is keyed by the name to give each context."""
     return {
         "apiVersion": "v1",
         "kind": "Config",

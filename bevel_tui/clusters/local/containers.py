@@ -1,7 +1,8 @@
 """Create, start and delete the containers of a local network.
 
-Each step checks what exists, so the same call continues after an interruption and after a restart of the machine. kind cannot give
-a node a fixed address. So a node keeps its first address: it is connected with that address whenever it has another one or none.
+Each step checks what already exists, so the same call can resume after an interruption or a reboot. kind cannot assign
+static addresses, so a node's first address is recorded, and the node is reconnected with that address whenever it
+changes or is lost.
 """
 
 from __future__ import annotations
@@ -33,23 +34,24 @@ from bevel_tui.tasks import gather_all
 
 REGISTRY_IMAGE = "docker.io/library/registry:3"
 _REGISTRY_PORT = 5000
-#: needs no privileges, and lies below the ports that systems give to outgoing connections
+#: unprivileged ports below the ephemeral port range
 _PORTS = range(20000, 30000)
-#: characters; kind appends ``-control-plane`` for a host name
-_KIND_NAME = 49
+#: maximum length of a kind cluster name; kind appends ``-control-plane`` to form the hostname
+_MAX_KIND_NAME_LENGTH = 49
 
 Report = Callable[[str], None]
 
 
 async def start_clusters(network: Network, report: Report, emit: Emit | None = None) -> None:
-    """Create or start the clusters of a network from `use_local_clusters`. Raises BevelError.
+    """Create or start the clusters for a network returned by `use_local_clusters`. May raise BevelError.
 
-    `report` gets warnings. `emit` gets a step for each cluster; without it, `report` gets the progress as sentences.
+    `report` receives warnings, and `emit` receives step events for each cluster. Without `emit`, progress messages go
+    to `report` instead.
     """
     local = local_networks.read_local_network(network.name)
     engine = await find_engine(local.engine if local else None)
     plan = build(network)
-    # also for existing clusters: a restart of the machine resets the limits, and a preset can grow
+    # Check existing clusters too, because a reboot resets the limits and the preset may have grown.
     memory = sum(needs.memory for needs in footprint(plan).values())
     inotify_limits = read_inotify_limits(engine)
     require_room(engine, len(network.clusters), memory, inotify_limits)
@@ -73,7 +75,9 @@ async def _bring_up(
     missing = [cluster.name for cluster in network.clusters if cluster.name not in complete]
     lost = [name for name in missing if local.clusters[name].address]
     if lost:
-        report(f"warning: {engine.name} no longer has {_name_clusters(lost)}. A new cluster has no keys and no ledger.")
+        report(
+            f"warning: {engine.name} no longer has {_name_clusters(lost)}. Recreated clusters have no keys or ledger data."
+        )
     if missing and limit_warning:
         report(f"warning: {limit_warning}")
 
@@ -83,7 +87,7 @@ async def _bring_up(
 
     names = [*complete, *missing]
     with steps.run(names):
-        # first, so that no new node takes the address of a stopped one
+        # Start existing nodes first, so that a new node cannot take a stopped node's address.
         started = [*await _start_nodes(engine, local, complete, steps), *missing]
         with steps.wait(missing, "the image registry to start"):
             registry_address = await _start_registry(engine, local, exists=local.registry_container in existing)
@@ -105,7 +109,10 @@ async def _prepare_cluster(
 
 
 async def delete_clusters(local: LocalNetwork) -> None:
-    """Delete the clusters with all their data, the registry with the images built for it, and the files. Raises BevelError(LOCAL)."""
+    """Delete a local network: its clusters and their data, its registry and the images built for it, and its files.
+
+    Raise BevelError(LOCAL) on failure.
+    """
     engine = await find_engine(local.engine)
     with _lock(local):
         await gather_all(_delete_cluster(engine, local, cluster) for cluster in local.clusters.values())
@@ -115,13 +122,13 @@ async def delete_clusters(local: LocalNetwork) -> None:
             await engine.run("network", "rm", local.container_network)
         for image in (await engine.run("images", "--format", "{{.Repository}}:{{.Tag}}")).split():
             if image.startswith(f"{local.registry}/"):
-                with suppress(BevelError):  # a container of the user may run it
+                with suppress(BevelError):  # one of the user's own containers may be using the image
                     await engine.run("rmi", image)
         shutil.rmtree(local_networks.locate_folder(local.name))
 
 
 def _add_clusters(local: LocalNetwork | None, engine: Engine, network: Network, plan: Plan) -> LocalNetwork:
-    """Return the description with names and ports for all clusters of the network."""
+    """Return the local network's record, after assigning names and ports to any clusters that are new."""
     free_ports = _find_free_ports(network.name)
     local = local or LocalNetwork(
         name=network.name,
@@ -132,9 +139,9 @@ def _add_clusters(local: LocalNetwork | None, engine: Engine, network: Network, 
     )
     for cluster in network.clusters:
         if cluster.name not in local.clusters:
-            ending = f"-{secrets.token_hex(3)}"
+            random_part = f"-{secrets.token_hex(3)}"
             local.clusters[cluster.name] = LocalCluster(
-                kind_name=f"{network.name}-{cluster.name}"[: _KIND_NAME - len(ending)] + ending,
+                kind_name=f"{network.name}-{cluster.name}"[: _MAX_KIND_NAME_LENGTH - len(random_part)] + random_part,
                 domain=name_domain(cluster.name),
                 ports={port: next(free_ports) for port in configuration.list_node_ports(network, plan, cluster.name)},
             )
@@ -142,7 +149,11 @@ def _add_clusters(local: LocalNetwork | None, engine: Engine, network: Network, 
 
 
 def _find_free_ports(network: str) -> Iterator[int]:
-    """The name decides the first port, so that a preset with the registry's address also fits after a purge, or elsewhere."""
+    """Yield free loopback ports, starting at one derived from the network's name.
+
+    The start is deterministic so that a preset with the registry's address still works after a purge or on another
+    machine.
+    """
     reserved = set()
     for other in local_networks.list_local_networks():
         reserved |= {other.registry_port, other.lock_port}
@@ -152,7 +163,7 @@ def _find_free_ports(network: str) -> Iterator[int]:
         if port not in reserved and (listener := _bind_port(port)) is not None:
             listener.close()
             yield port
-    raise BevelError(Code.LOCAL, f"Too few ports from {_PORTS[0]} to {_PORTS[-1]} are free on {LOOPBACK}.")
+    raise BevelError(Code.LOCAL, f"There are not enough free ports in {_PORTS[0]}-{_PORTS[-1]} on {LOOPBACK}.")
 
 
 def _bind_port(port: int) -> socket.socket | None:
@@ -164,20 +175,26 @@ def _bind_port(port: int) -> socket.socket | None:
 
 @contextmanager
 def _lock(local: LocalNetwork) -> Iterator[None]:
-    """Without it, a second command would take a cluster that is being created for a failed one. Every system frees a port."""
+    """Lock the local network by binding a port, which every operating system releases when the process exits.
+
+    Without the lock, a second command would mistake a cluster that is still being created for a failed one.
+    """
     listener = _bind_port(local.lock_port)
     if listener is None:
         raise BevelError(
             Code.LEASE_HELD,
             f"Another command is changing the local clusters of network {local.name}.",
-            remedy=f"Wait until it has finished. If none runs, end the program that listens on {LOOPBACK}:{local.lock_port}.",
+            remedy=f"Wait for it to finish. If no command is running, stop the process listening on {LOOPBACK}:{local.lock_port}.",
         )
     with listener:
         yield
 
 
 async def _start_nodes(engine: Engine, local: LocalNetwork, names: list[str], steps: ClusterSteps) -> list[str]:
-    """Start the nodes that do not run at their address, and return their clusters. Docker starts nodes by itself, in any order."""
+    """Start the nodes that are stopped or have the wrong address, and return the names of their clusters.
+
+    Addresses can change because Docker restarts nodes automatically, in no particular order.
+    """
     network = local.container_network
     started = []
     for name in names:
@@ -199,7 +216,10 @@ async def _start_nodes(engine: Engine, local: LocalNetwork, names: list[str], st
 
 
 async def _start_registry(engine: Engine, local: LocalNetwork, *, exists: bool) -> str:
-    """Return its address for the nodes. Engines give out the first addresses of a subnet, so the last one is free."""
+    """Start the image registry and return the address at which the nodes reach it.
+
+    It uses the last address in the subnet, which is free because engines allocate from the start.
+    """
     address = str((await engine.read_subnet(local.container_network))[-2])
     if exists:
         await engine.run("start", local.registry_container)
@@ -217,7 +237,7 @@ async def _create_cluster(engine: Engine, local: LocalNetwork, name: str, regist
     network = local.container_network
     cluster.address = None
     local_networks.save(local)
-    await _delete_cluster(engine, local, cluster)  # an interrupted call leaves a node that kind cannot complete
+    await _delete_cluster(engine, local, cluster)  # kind cannot resume from a partially created node
     config = configuration.build_kind_config(cluster)
     await engine.run_kind("create", "cluster", "--name", cluster.kind_name, network=network, config=config)
     await engine.run(

@@ -1,7 +1,7 @@
-"""The programs docker, podman and kind.
+"""Wrappers for the docker, podman and kind commands.
 
-Nothing is mounted from the host, because the engine may run in a virtual machine. Every call of kind names a temporary kubeconfig,
-so kind neither locks nor writes the user's.
+Nothing is mounted from the host, because the engine may be running in a virtual machine. Every kind command gets a
+temporary kubeconfig, so that kind never locks or modifies the user's own.
 """
 
 from __future__ import annotations
@@ -22,17 +22,21 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
 
-#: kind's own variable for the choice of an engine
+#: the variable that kind uses to select a container engine
 ENGINE_VARIABLE = "KIND_EXPERIMENTAL_PROVIDER"
-#: seconds within which an engine must say that it works, and for other calls, which may pull an image
-_PATIENCE = 30.0
-_LONG_PATIENCE = 1800.0
+#: timeouts for checking that an engine works, and for other commands, which may have to pull an image
+_INFO_TIMEOUT_SECONDS = 30.0
+_COMMAND_TIMEOUT_SECONDS = 1800.0
 _SHOWN_LINES = 15
 _MTU = "com.docker.network.driver.mtu"
 
 
 class Container(NamedTuple):
-    """`address` is the one in the network of the clusters: empty for a stopped container, None if it is not connected."""
+    """The state of a container.
+
+    `address` is its address on the clusters' network. It is empty if the container is stopped, and None if it is not
+    connected.
+    """
 
     is_running: bool
     address: str | None
@@ -41,18 +45,21 @@ class Container(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Engine:
-    """A container engine that works. `memory` (bytes) and `kernel` are those of its machine. Methods raise BevelError(LOCAL)."""
+    """A working container engine. Its methods raise BevelError(LOCAL) on failure.
+
+    `memory` (in bytes) and `kernel` describe the machine that the engine runs on.
+    """
 
     name: EngineName
     memory: int
     kernel: str
 
     async def run(self, *arguments: str) -> str:
-        """Return the engine's standard output."""
-        return await _run_program(self.name, *arguments)
+        """Run a docker or podman command and return its stdout."""
+        return await _run_command(self.name, *arguments)
 
     async def run_kind(self, *arguments: str, network: str, config: Mapping[str, object] | None = None) -> str:
-        """Return kind's standard output. `network` is the container network of new nodes."""
+        """Run a kind command and return its stdout. New nodes are attached to the container network `network`."""
         with tempfile.TemporaryDirectory(prefix="bevel-tui-kind-") as folder:
             if config is not None:
                 path = Path(folder, "cluster.yaml")
@@ -63,40 +70,43 @@ class Engine:
                 ENGINE_VARIABLE: self.name,
                 f"KIND_EXPERIMENTAL_{self.name.upper()}_NETWORK": network,
             }
-            return await _run_program("kind", *arguments, variables=variables)
+            return await _run_command("kind", *arguments, variables=variables)
 
     async def list_containers(self) -> set[str]:
-        """Return the names of all containers, also stopped ones."""
+        """Return the names of all containers, including stopped ones."""
         return set((await self.run("ps", "--all", "--format", "{{.Names}}")).split())
 
     async def has_network(self, name: str) -> bool:
-        """Whether a container network exists."""
+        """Return whether a container network exists."""
         return name in (await self.run("network", "ls", "--format", "{{.Name}}")).split()
 
     async def inspect(self, container: str, network: str) -> Container:
-        """Return the state of a container that exists."""
+        """Return the state of an existing container."""
         facts = JsonView(json.loads(await self.run("container", "inspect", container))[0])
         connection = facts.value("NetworkSettings", "Networks", network)
         address = None if connection is None else connection.get("IPAddress", "")
         return Container(facts.flag("State", "Running"), address, facts.text("State", "StartedAt"))
 
     async def create_network(self, name: str) -> None:
-        """Create a network in which containers can have fixed addresses."""
+        """Create a container network that allows static addresses."""
         await self.run("network", "create", name)
-        if self.name == "docker":  # it knows which subnet is free, but fixes addresses only in one that was stated
+        if self.name == "docker":  # Docker can pick a free subnet, but allows static addresses only in an explicit one
             subnet = await self.read_subnet(name)
             await self.run("network", "rm", name)
             await self.run("network", "create", "--subnet", str(subnet), *await self._read_mtu_option(), name)
 
     async def _read_mtu_option(self) -> tuple[str, ...]:
-        """Docker gives the MTU of its daemon only to the network ``bridge``. With a larger one, pulls hang behind a VPN."""
+        """Return the option that gives a new network the Docker daemon's MTU.
+
+        Docker applies that MTU only to the ``bridge`` network, and a larger one makes image pulls hang behind a VPN.
+        """
         if not await self.has_network("bridge"):
             return ()
         mtu = JsonView(json.loads(await self.run("network", "inspect", "bridge"))[0]).text("Options", _MTU)
         return ("--opt", f"{_MTU}={mtu}") if mtu else ()
 
     async def read_subnet(self, network: str) -> IPv4Network:
-        """Return the IPv4 addresses of a container network."""
+        """Return the IPv4 subnet of a container network."""
         facts = json.loads(await self.run("network", "inspect", network))[0]
         entries = facts["IPAM"]["Config"] if self.name == "docker" else facts["subnets"]
         subnets = [entry.get("Subnet") or entry["subnet"] for entry in entries]
@@ -104,9 +114,9 @@ class Engine:
 
 
 async def find_engine(wanted: EngineName | None) -> Engine:
-    """Return the engine that has the clusters, or else the first one that works. Raises BevelError(LOCAL).
+    """Return the `wanted` engine, or the first one that works if none is specified. Otherwise, raise BevelError(LOCAL).
 
-    The error also tells if kind is missing, so that the user learns all that is needed at once.
+    The error also reports a missing kind binary, so that the user sees all the requirements at once.
     """
     chosen = wanted or os.environ.get(ENGINE_VARIABLE)
     names: list[EngineName] = [name for name in get_args(EngineName) if name == chosen] or list(get_args(EngineName))
@@ -118,7 +128,9 @@ async def find_engine(wanted: EngineName | None) -> Engine:
     failures = []
     for name in names:
         try:
-            engine = _parse_engine(name, await _run_program(name, "info", "--format", "{{json .}}", limit=_PATIENCE))
+            engine = _parse_engine(
+                name, await _run_command(name, "info", "--format", "{{json .}}", limit=_INFO_TIMEOUT_SECONDS)
+            )
         except BevelError as error:
             failures.append(f"{name}: {error.details[-1]}")
             continue
@@ -127,13 +139,17 @@ async def find_engine(wanted: EngineName | None) -> Engine:
         break
     else:
         reasons += failures
-        remedies.append(f"Install or start {' or '.join(names)}, until `{names[0]} info` works without sudo.")
-    message = "Local clusters need kind, and a running docker or podman."
+        remedies.append(f"Install or start {' or '.join(names)}, and check that `{names[0]} info` works without sudo.")
+    message = "Local clusters require kind and a running docker or podman."
     raise BevelError(Code.LOCAL, message, details=tuple(reasons), remedy=" ".join(remedies))
 
 
 def _parse_engine(name: EngineName, text: str) -> Engine:
-    """Some versions of docker exit with 0 without a daemon. A program named docker may be podman."""
+    """Parse the output of `docker info` or `podman info`. Raise BevelError(LOCAL) if the engine is not usable.
+
+    The exit code is not enough: some Docker versions exit with 0 when there is no daemon, and `docker` may really be
+    podman.
+    """
     try:
         facts = json.loads(text)
         if name == "podman":
@@ -142,11 +158,13 @@ def _parse_engine(name: EngineName, text: str) -> Engine:
             return Engine(name, facts["MemTotal"], facts["KernelVersion"])
         reason = printable(str(facts["ServerErrors"][0]), 300)
     except (ValueError, LookupError, TypeError, AttributeError):
-        reason = f"its answer is not that of {name}"
-    raise BevelError(Code.LOCAL, f"{name} does not work.", details=(reason,))
+        reason = f"unexpected output from `{name} info`"
+    raise BevelError(Code.LOCAL, f"{name} is not working.", details=(reason,))
 
 
-async def _run_program(*command: str, variables: Mapping[str, str] | None = None, limit: float = _LONG_PATIENCE) -> str:
+async def _run_command(
+    *command: str, variables: Mapping[str, str] | None = None, limit: float = _COMMAND_TIMEOUT_SECONDS
+) -> str:
     try:
         code, output, errors = await run_child(command, {**os.environ, **(variables or {})}, limit=limit)
     except TimeoutError:
@@ -164,6 +182,6 @@ async def _run_program(*command: str, variables: Mapping[str, str] | None = None
     if code == 0:
         return output
     lines = [printable(line, 300) for line in errors.splitlines() if line.strip()] or [f"exit code {code}"]
-    # kind states the cause first, and then prints the whole log of kubeadm
+    # kind prints the cause first, followed by the entire kubeadm log.
     causes = [line for line in lines[:-_SHOWN_LINES] if line.startswith("ERROR")]
     raise BevelError(Code.LOCAL, f"`{' '.join(command[:3])}` failed.", details=(*causes[:1], *lines[-_SHOWN_LINES:]))

@@ -1,6 +1,6 @@
-"""What is done through the API of a local cluster after its node has started.
+"""Finish setting up a local cluster through its API after its node has started.
 
-The API server appears and disappears in that time, so these functions repeat their requests instead of watching.
+The API server is only intermittently available during startup, so these functions poll instead of watching.
 """
 
 from __future__ import annotations
@@ -20,15 +20,18 @@ from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import ObjectRef
 
 _COREDNS = ObjectRef("v1", "ConfigMap", "coredns", "kube-system")
-#: seconds for the API server, and then for the pods
-_PATIENCE = 240.0
+#: applies first to the API server, and then separately to the pods
+_TIMEOUT_SECONDS = 240.0
 _PAUSE = 2.0
 
 
 async def configure_dns(local: LocalNetwork, cluster: str) -> bool:
-    """Let the cluster's pods resolve all domains. Return whether that was a change. Raises BevelError(LOCAL)."""
+    """Configure CoreDNS to resolve all of the network's domains, and return whether anything changed.
+
+    Raise BevelError(LOCAL) if the API server does not respond in time.
+    """
     data = {"Corefile": render_corefile(local.domains)}
-    deadline = asyncio.get_running_loop().time() + _PATIENCE
+    deadline = asyncio.get_running_loop().time() + _TIMEOUT_SECONDS
     async with await _connect(local, cluster) as client:
         while True:
             try:
@@ -36,20 +39,23 @@ async def configure_dns(local: LocalNetwork, cluster: str) -> bool:
                     return False
                 await client.patch(_COREDNS, {"data": data})
                 for pod in map(Pod, await client.list("v1", "Pod", "kube-system", labels="k8s-app=kube-dns")):
-                    await client.delete(pod.ref)  # a running pod would get the file only after a minute
+                    await client.delete(pod.ref)  # a running pod would take a minute to see the new file
                 return True
             except ApiError as error:
                 if asyncio.get_running_loop().time() > deadline:
-                    remedy = f"Read the log of its node: {local.engine} logs {local.clusters[cluster].node}"
-                    message = f"The local cluster {cluster} does not respond: {error.message}"
+                    remedy = f"Check the node's log: {local.engine} logs {local.clusters[cluster].node}"
+                    message = f"The local cluster {cluster} is not responding: {error.message}"
                     raise BevelError(Code.LOCAL, message, remedy=remedy) from None
             await asyncio.sleep(_PAUSE)
 
 
 async def wait_for_pods(local: LocalNetwork, cluster: str, node_start: str) -> None:
-    """Wait until the lasting pods are ready. `node_start` is a time in ISO 8601. The deployment explains pods that stay away."""
+    """Wait until the cluster's long-running pods are ready. `node_start` is an ISO 8601 timestamp.
+
+    A timeout is not an error, because the deployment diagnoses any pods that never become ready.
+    """
     since = datetime.fromisoformat(node_start).replace(microsecond=0)
-    async with await _connect(local, cluster) as client, limit_time(_PATIENCE):
+    async with await _connect(local, cluster) as client, limit_time(_TIMEOUT_SECONDS):
         while True:
             await asyncio.sleep(_PAUSE)
             with suppress(ApiError):
@@ -58,13 +64,16 @@ async def wait_for_pods(local: LocalNetwork, cluster: str, node_start: str) -> N
 
 
 def has_started(pods: Sequence[Pod], node_start: datetime) -> bool:
-    """Whether all lasting pods are ready. CoreDNS must be among them, because its controller creates it late."""
+    """Return whether all long-running pods are ready. CoreDNS must be among them, because its pods are created late."""
     has_dns = any(pod.labels.get("k8s-app") == "kube-dns" and not pod.is_being_deleted for pod in pods)
     return has_dns and not any(is_awaited(pod, node_start) for pod in pods)
 
 
 def is_awaited(pod: Pod, node_start: datetime) -> bool:
-    """Whether a lasting pod is not ready yet. After a restart, a pod keeps its former status until the kubelet reports."""
+    """Return whether a long-running pod has not yet become ready since the node started.
+
+    After a restart, a pod shows its previous status until the kubelet updates it.
+    """
     if pod.spec.get("restartPolicy", "Always") != "Always" or pod.is_being_deleted:
         return False
     starts = [status.running.started_at for status in pod.statuses]

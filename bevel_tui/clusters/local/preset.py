@@ -1,7 +1,7 @@
-"""A preset as it is deployed to local clusters.
+"""Adapt a preset for deployment to local clusters.
 
-A preset may be that of production. So everything that leads to other machines is replaced: contexts, domains, DNS servers, and what
-only the provider of a cluster has.
+The preset may be a production one, so everything that refers to other machines is replaced: contexts, domains, DNS
+servers and provider-specific settings.
 """
 
 from __future__ import annotations
@@ -17,16 +17,19 @@ from bevel_tui.records.network import Dns
 
 
 def name_domain(cluster: str) -> str:
-    """Return the domain of a local cluster. Public DNS cannot have it."""
+    """Return a local cluster's domain. It is under ``.test``, so it cannot exist in public DNS."""
     return f"{cluster}.example.test"
 
 
 def use_local_clusters(network: Network) -> Network:
-    """Return the network in its local clusters, which need not exist. Raises BevelError(USAGE)."""
+    """Return the network adapted to run on local clusters, which do not have to exist yet.
+
+    Raise BevelError(USAGE) if the network uses Vault.
+    """
     if network.vault is not None:
         raise BevelError(
             Code.USAGE,
-            "Local clusters cannot use Vault: their keys would replace those of another network of this name.",
+            "Local clusters cannot use Vault: they would overwrite the keys of any network with the same name.",
             remedy="Remove `vault` from a copy of the preset, and deploy that.",
         )
     clusters = tuple(
@@ -47,13 +50,13 @@ def use_local_clusters(network: Network) -> Network:
     if not has_restricted_pods(resolve_defaults(network)):
         return network
     if network.pods.network_policy is None and not _has_default_policies(network.name):
-        # Up to kind 0.32, its network plugin has too little processor time for policies, and connections time out.
+        # Up to kind 0.32, the network plugin has too little CPU to enforce policies, so connections time out.
         network = network.model_copy(update={"pods": network.pods.model_copy(update={"network_policy": False})})
     return network if network.pods.size else with_small_size(network, [cluster.name for cluster in clusters])
 
 
 def _has_default_policies(name: str) -> bool:
-    """Whether a local network of this name exists, and got its NetworkPolicies by default. It keeps them."""
+    """Return whether an existing local network with this name got NetworkPolicies by default, and so must retain them."""
     try:
         return load(str(locate_preset(name))).pods.network_policy is None
     except BevelError:
@@ -61,7 +64,7 @@ def _has_default_policies(name: str) -> bool:
 
 
 def has_other_clusters(network: Network, kubeconfig: str | None) -> bool:
-    """Whether a context of the preset exists and is not local. A kubeconfig that cannot be read may have one."""
+    """Return whether any of the preset's contexts exists and is not local. Assume so if a kubeconfig cannot be read."""
     try:
         return not is_local(network) and any(
             context.name == cluster.context

@@ -1,6 +1,7 @@
-"""The progress of local clusters, as steps with the events of a run.
+"""Report the progress of local clusters as step events.
 
-The clusters are created before the run begins. With the same events, the views show them like any other step.
+The clusters are created before the run starts. Using the same events as a run lets views display them like any other
+step.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ KIND = "cluster"
 
 
 class ClusterSteps:
-    """One step for each cluster, with the id ``NAME/cluster``."""
+    """Emits the events for one step per cluster, with the ID ``NAME/cluster``."""
 
     def __init__(self, emit: Emit) -> None:
         self._emit = emit
@@ -26,7 +27,7 @@ class ClusterSteps:
 
     @contextmanager
     def run(self, clusters: Iterable[str]) -> Iterator[None]:
-        """Start the steps. Those that an exception interrupts end as cancelled."""
+        """Start a step for each cluster. Steps that are still unfinished on exit are reported as cancelled."""
         for cluster in clusters:
             self._start_times[cluster] = time.monotonic()
             self._emit(StepStarted(step=f"{cluster}/{KIND}", kind=KIND, cluster=cluster, time=time.time()))
@@ -38,7 +39,7 @@ class ClusterSteps:
 
     @contextmanager
     def wait(self, clusters: Iterable[str], subject: str) -> Iterator[None]:
-        """Show that these clusters wait for `subject`. A BevelError lets their steps fail."""
+        """Report that the clusters are waiting for `subject`. If the block raises BevelError, their steps fail."""
         clusters = [cluster for cluster in clusters if cluster in self._start_times]
         for cluster in clusters:
             self._emit(StepWaiting(step=f"{cluster}/{KIND}", cluster=cluster, waiting_for=(subject,), time=time.time()))
@@ -50,7 +51,7 @@ class ClusterSteps:
             raise
 
     def finish(self, cluster: str, outcome: StepOutcome, reason: str | None = None) -> None:
-        """End a cluster's step, if it runs."""
+        """Finish a cluster's step if it is running."""
         if cluster not in self._start_times:
             return
         duration = time.monotonic() - self._start_times.pop(cluster)
@@ -68,7 +69,7 @@ class ClusterSteps:
 
 
 def report_waits(report: Callable[[str], None]) -> Emit:
-    """Return a receiver of events that passes a sentence for each wait to `report`."""
+    """Return an event handler that calls `report` with a message whenever a cluster is waiting for something."""
 
     def emit(event: AnyEvent) -> None:
         if isinstance(event, StepWaiting):

@@ -1,1 +1,1 @@
-"""The ledger's nodes in a cluster: what they answer, and how one is stopped and started again."""
+"""Query, stop and restart the ledger nodes in a cluster."""

@@ -1,4 +1,4 @@
-"""Read the number of a chain's newest block from its nodes. Forwarded ports reach them without a gateway."""
+"""Read a chain's latest block number from its nodes, using port forwarding so that no gateway is needed."""
 
 from __future__ import annotations
 
@@ -15,27 +15,32 @@ from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 
-#: seconds by which the clocks of this machine and of a node may differ
+#: allowed clock skew between this machine and a node, in seconds
 _CLOCK_TOLERANCE = 30
 
 
 async def read_chain_height(
     network: Network, steps: Iterable[Step], clusters: Mapping[str, ConnectedCluster]
 ) -> int | None:
-    """The newest block of the nodes among `steps`. None unless one has a recent block, because the others may be far ahead."""
+    """Return the highest block number among the nodes in `steps`.
+
+    Return None if none of them has a recent block, because the rest of the network may then be far ahead.
+    """
     metrics = platform(network.platform.type).checks().node_metrics(network)
     if metrics is None:
         return None
 
-    async def ask(step: ReleaseStep, pod: str) -> list[int]:
+    async def read_heights(step: ReleaseStep, pod: str) -> list[int]:
         client = clusters[step.cluster].client
         seconds = network.probe.timeout
         readings = await read_figures(client, str(step.namespace), pod, metrics, seconds) or ()
         return [reading.height or 0 for reading in readings if _is_recent(reading, metrics)]
 
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in clusters]
-    answers = await gather_all(ask(step, f"{ref.name}-0") for step in releases for ref in list_consensus_sets(step))
-    return max(chain(*answers), default=None)
+    heights = await gather_all(
+        read_heights(step, f"{ref.name}-0") for step in releases for ref in list_consensus_sets(step)
+    )
+    return max(chain(*heights), default=None)
 
 
 def _is_recent(figures: LedgerFigures, metrics: NodeMetrics) -> bool:

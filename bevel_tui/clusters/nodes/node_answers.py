@@ -1,9 +1,9 @@
-"""Ask the programs of a ledger's nodes whether they work, all at the same time.
+"""Check that a ledger's nodes are responding, by querying all their processes concurrently.
 
-An open port proves nothing, because the kernel accepts connections for a program that hangs. So each program gets a request
-in its own protocol. The requests use forwarded ports. That way needs no pod, no write and no gateway, and NetworkPolicies do
-not close it. It therefore proves the program, and not the way to it. Nodes that pass a request on prove the way
-between organizations, and their counters show what real clients meet.
+An open port proves nothing, because the kernel accepts connections even for a hung process, so each process gets a
+request in its own protocol. Requests use port forwarding, which needs no extra pod, write access or gateway, and is not
+blocked by NetworkPolicies. This tests the process itself, but not the network path to it. Paths between organizations
+are tested by having nodes relay a request, and the nodes' request counters show what real clients are experiencing.
 """
 
 from __future__ import annotations
@@ -35,30 +35,33 @@ from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, ProgramAnswe
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
-_AT_ONCE = 64
-#: the statuses with which an API server says that it cannot connect to a kubelet
+_MAX_CONCURRENT_REQUESTS = 64
+#: the statuses that an API server returns when it cannot connect to a kubelet
 _NO_KUBELET = frozenset({500, 502, 503, 504})
-#: the preface of HTTP/2 and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4)
+#: The HTTP/2 preface and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4).
 _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
-#: seconds between two readings of a node that may be stuck
-_AGAIN = 0.5
-#: seconds between two readings of the counters, which must hold a request of a client that sends one each second
-_RECOUNT = 1.2
-#: seconds after which a command stops counting, and stops waiting for a request at a step that has often failed
-_LONGEST_RECOUNT = 12.0
-_LONGEST_SILENCE = 4.0
-#: seconds for which a failed request counts if no other follows. A client may wait 30 s for each failure
-_RECENT = 45.0
-#: seconds that a client must grant a request. A block can take two
-_FAIR_DEADLINE = 3.0
-#: a peer may first have to start a contract, so a contract gets several timeouts
+#: seconds between polls of a node that may be stuck
+_POLL_INTERVAL = 0.5
+#: seconds between counter samples; long enough to catch a client that sends one request per second
+_SAMPLE_INTERVAL = 1.2
+#: how many seconds a command samples the counters in total, and waits for a request at a step that often fails
+_MAX_SAMPLING_SECONDS = 12.0
+_MAX_IDLE_SECONDS = 4.0
+#: How many seconds a failed request counts as recent if no others follow. A client may take 30 s to fail each time.
+_RECENT_SECONDS = 45.0
+#: the shortest reasonable client deadline in seconds, given that a block can take two seconds
+_MIN_CLIENT_DEADLINE = 3.0
+#: contracts get a multiple of the timeout, because the peer may have to start the contract first
 _CONTRACT_TIMEOUTS = 3
-#: the organization, the release and the start of a node. Counters begin anew with each start
+#: identifies one run of a node by organization, release and start, because counters reset on every restart
 _Start = tuple[str, str, str]
 
 
 class ProgramReply(NamedTuple):
-    """The outcome of one request. `page` is the body of a successful HTTP response, and `seconds` the time until the answer."""
+    """The outcome of a request to a node process.
+
+    `page` is the body of a successful HTTP response, and `seconds` is the response time.
+    """
 
     state: ProgramState
     detail: str = ""
@@ -68,7 +71,7 @@ class ProgramReply(NamedTuple):
 
 
 class NodeAnswers(NamedTuple):
-    """The fields `answers` and `ledgers` of a snapshot."""
+    """The results of querying nodes, which become a snapshot's `answers` and `ledgers` fields."""
 
     answers: tuple[ProgramAnswer, ...] = ()
     figures: tuple[LedgerFigures, ...] = ()
@@ -80,7 +83,10 @@ NO_ANSWERS = NodeAnswers()
 async def ask_program(
     client: ClusterClient, namespace: str, pod: str, program: Program, seconds: float
 ) -> ProgramReply:
-    """Send one request to a program. It is only ``silent`` if the cluster has forwarded its port and no byte came in `seconds`."""
+    """Send a request to a node process through a forwarded port.
+
+    The result is ``silent`` only if the port was forwarded successfully and no data arrived within `seconds`.
+    """
     async with AsyncExitStack() as stack:
         try:
             async with asyncio.timeout(seconds):
@@ -96,8 +102,8 @@ async def ask_program(
             page = await _send_request(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds), program)
         except (ProbeError, OSError) as error:
             if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
-                return ProgramReply("silent", f"no answer on port {program.port} within {seconds:g} s")
-            # sandboxed runtimes such as gVisor refuse forwarded ports of programs that work
+                return ProgramReply("silent", f"no response on port {program.port} within {seconds:g} s")
+            # Sandboxed runtimes such as gVisor refuse forwarded connections even when the process is healthy.
             return ProgramReply("unasked", f"the forwarded port {program.port} was closed")
         return ProgramReply("answers", page=page, seconds=_read_waiting_time() - started)
 
@@ -105,13 +111,13 @@ async def ask_program(
 async def read_figures(
     client: ClusterClient, namespace: str, pod: str, metrics: NodeMetrics, seconds: float
 ) -> Sequence[LedgerFigures] | None:
-    """One reading of a node's metrics. None if it does not answer."""
+    """Scrape a node's metrics once. Return None if the node does not respond."""
     reply = await ask_program(client, namespace, pod, Program("metrics", "", metrics.port, "/metrics"), seconds)
     return metrics.read_page(reply.page, replace(UNNAMED, asked=time.time())) if reply.state == "answers" else None
 
 
 def _read_waiting_time() -> float:
-    """A clock that stops while this thread computes, because that delays answers without any fault of the cluster."""
+    """Return a clock reading that excludes this thread's CPU time, so that local delays are not blamed on the cluster."""
     return time.monotonic() - time.thread_time()
 
 
@@ -134,41 +140,41 @@ async def ask_nodes(
     *,
     relays: bool = True,
 ) -> NodeAnswers:
-    """Ask every program in the running pods of a network. `clients` are by the names of the snapshot's clusters.
+    """Query every node process in a network's running pods. `clients` is keyed by the snapshot's cluster names.
 
-    Counters are compared with the `earlier` answers. Without `relays`, a node that has passed a read on is not asked for
-    another, because both sides log each of them.
+    Counters are compared with those in `earlier`. If `relays` is false, nodes that have already relayed a read are not
+    asked to relay another, because both sides log every one.
     """
-    asker = _Asker.create(network, clients, earlier)
-    if asker is None:
+    querier = _NodeQuerier.create(network, clients, earlier)
+    if querier is None:
         return NO_ANSWERS
-    states = asker.list_states(snapshot)
+    states = querier.list_states(snapshot)
     starts = {_identify_start(state) for state in states}
-    kept = [] if relays else [one for one in earlier.answers if one.partner and _identify_answer(one) in starts]
-    relaying = [state for state in states if _identify_start(state) not in map(_identify_answer, kept)]
-    # one slow moment must not hide a hung program
+    reused = [] if relays else [one for one in earlier.answers if one.partner and _identify_answer(one) in starts]
+    relaying = [state for state in states if _identify_start(state) not in map(_identify_answer, reused)]
+    # Retry once, so that a brief slowdown does not hide a hung process.
     for _ in range(2):
-        answers, slow = await _ask_all(asker, states, relaying)
-        judged = [_doubt_silence(answer, slow) for answer in answers]
-        if judged == answers:
+        answers, slow = await _query_all(querier, states, relaying)
+        adjusted = [_discount_timeout(answer, slow) for answer in answers]
+        if adjusted == answers:
             break
-    return NodeAnswers((*kept, *judged), tuple(chain(*asker.figures.values())))
+    return NodeAnswers((*reused, *adjusted), tuple(chain(*querier.figures.values())))
 
 
 async def recount_requests(
     snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, ClusterClient], nodes: NodeAnswers
 ) -> NodeAnswers:
-    """Return the answers with what clients meet now, for a caller that asks only once.
+    """Update the responses with current request outcomes, for callers that query the nodes only once.
 
-    A counter does not tell when it has grown. So the nodes are read again if any request has ever failed or is waiting, until
-    requests pass, none comes, or they are overdue.
+    A counter does not show when it increased. So if any request has ever failed or is pending, the nodes are sampled
+    repeatedly until requests succeed, no requests arrive, or the pending ones are overdue.
     """
     suspects = [counts for answer in nodes.answers for counts in answer.requests if _has_unfinished(counts)]
-    if not suspects or (asker := _Asker.create(network, clients, nodes)) is None:
+    if not suspects or (querier := _NodeQuerier.create(network, clients, nodes)) is None:
         return nodes
-    await asker.recount(asker.list_states(snapshot), since=max(counts.asked for counts in suspects))
+    await querier.recount(querier.list_states(snapshot), since=max(counts.asked for counts in suspects))
     answers = (
-        replace(one, requests=asker.requests[_identify_answer(one)]) if one.requests else one for one in nodes.answers
+        replace(one, requests=querier.requests[_identify_answer(one)]) if one.requests else one for one in nodes.answers
     )
     return nodes._replace(answers=tuple(answers))
 
@@ -176,24 +182,29 @@ async def recount_requests(
 async def ask_contracts(
     health: Health, network: NetworkFacts, clients: Mapping[str, ClusterClient]
 ) -> tuple[ProgramAnswer, ...]:
-    """Send one read to each contract in each organization that endorses it, unless `health` shows that way as broken.
+    """Send a read to each contract in each endorsing organization, skipping paths that `health` shows to be broken.
 
-    A peer commits no block until the contract has answered, which takes minutes if it never does. So ask last, and only once.
+    Call this last and only once: a peer cannot commit blocks until the contract responds, and a hung contract takes
+    minutes to time out.
     """
-    asker = _Asker.create(network, clients, NO_ANSWERS)
-    if asker is None or asker.metrics.relay is None:
+    querier = _NodeQuerier.create(network, clients, NO_ANSWERS)
+    if querier is None or querier.metrics.relay is None:
         return ()
-    relay = asker.metrics.relay
-    seconds = _CONTRACT_TIMEOUTS * asker.seconds
+    relay = querier.metrics.relay
+    seconds = _CONTRACT_TIMEOUTS * querier.seconds
     senders = [s for s in health.nodes if s.node.role == relay.role and s.has_answered and s.cluster in clients]
     reads = _assign_reads(_list_contract_reads(network, health), senders, health)
-    return tuple(chain(*await gather_all(asker.pass_on(state, relay, reads[state], seconds) for state in reads)))
+    return tuple(chain(*await gather_all(querier.relay_reads(state, relay, reads[state], seconds) for state in reads)))
 
 
 def _assign_reads(
     reads: Sequence[RelayedRead], senders: Sequence[NodeState], health: Health
 ) -> dict[NodeState, list[RelayedRead]]:
-    """A read goes to a member of its channel, if possible to one of its own organization. A refusal shows no hung contract."""
+    """Assign each read to a peer on its channel, preferring one in the target organization.
+
+    Organizations with a broken link are skipped, unless the link only rejected a request, which does not indicate a
+    hung contract.
+    """
     broken = {link.state.node.organization for link in health.broken_links if not link.is_refusal}
     by_sender: dict[NodeState, list[RelayedRead]] = {}
     for read in reads:
@@ -205,7 +216,7 @@ def _assign_reads(
 
 
 def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedRead]:
-    """The reads of the contracts that may work, and of which nothing is still to be installed."""
+    """Return the reads for all contracts that are not known to be down and whose nodes are all installed."""
     shape = read_shape(network.document)
     absent = {state.node for state in health.nodes if state.state == "absent"}
     reads = []
@@ -216,26 +227,29 @@ def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedR
     return list(dict.fromkeys(reads))
 
 
-async def _ask_all(
-    asker: _Asker, states: Sequence[NodeState], relaying: Sequence[NodeState]
+async def _query_all(
+    querier: _NodeQuerier, states: Sequence[NodeState], relaying: Sequence[NodeState]
 ) -> tuple[list[ProgramAnswer], dict[str, str]]:
-    """The answers, and the cluster of each organization where an answer took over half of the timeout."""
-    questions = [(state, program) for state in states for program in state.programs]
+    """Query all node processes, and return the responses and a mapping from organization to slow cluster.
+
+    A cluster is slow if any response from it took more than half the timeout.
+    """
+    queries = [(state, program) for state in states for program in state.programs]
     async with (
-        run_tasks(*starmap(asker.ask, questions)) as tasks,
-        run_tasks(*map(asker.ask_partners, relaying)) as relays,
+        run_tasks(*starmap(querier.ask, queries)) as tasks,
+        run_tasks(*map(querier.query_partners, relaying)) as relays,
     ):
-        # a program that hangs must not delay the second reading of the others
+        # A hung process must not delay the second sample of the other nodes.
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
-        await asker.follow_suspects(states)
+        await querier.poll_stalled_nodes(states)
         replies = await gather_or_stop(*tasks)
         relayed = await gather_or_stop(*relays)
     answers = list(chain(*relayed))
     slow_clusters = set()
-    for (state, program), reply in zip(questions, replies, strict=True):
-        answers.append(asker.make_answer(state, program, reply))
-        if reply.seconds > asker.seconds / 2:
+    for (state, program), reply in zip(queries, replies, strict=True):
+        answers.append(querier.make_answer(state, program, reply))
+        if reply.seconds > querier.seconds / 2:
             slow_clusters.add(state.cluster)
     return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
 
@@ -252,16 +266,18 @@ def _has_unfinished(counts: RequestCounts) -> bool:
     return bool(counts.failed or counts.refused or counts.waiting)
 
 
-def _is_undecided(counts: RequestCounts, seconds: float) -> bool:
-    """Whether another reading can change the verdict, after `seconds` of counting."""
+def _is_inconclusive(counts: RequestCounts, seconds: float) -> bool:
+    """Return whether another sample could change the result, after sampling for `seconds`."""
     if counts.recent_failed or counts.waited or 0 < counts.recent_refused < DOUBTFUL:
         return True
     is_silent = not counts.is_passing and not counts.recent_refused
-    return is_silent and seconds < _LONGEST_SILENCE and is_frequent(counts.failed + counts.refused, counts)
+    return is_silent and seconds < _MAX_IDLE_SECONDS and is_frequent(counts.failed + counts.refused, counts)
 
 
 def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestCounts:
-    """Add what has happened since the last request that passed, from an earlier reading of the same counters."""
+    """Return `counts` with the failures and waiting time since the last successful request, based on an `earlier`
+    sample.
+    """
     if counts.passed > earlier.passed:
         return replace(counts, is_passing=True)
     failed = counts.failed - earlier.failed
@@ -270,19 +286,22 @@ def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestC
         counts = replace(counts, waited=earlier.waited + counts.asked - earlier.asked)
     failed_at = counts.asked if failed or refused else earlier.failed_at
     expired = counts.expired - earlier.expired
-    hasty = expired if counts.expired_seconds - earlier.expired_seconds < _FAIR_DEADLINE * expired else 0
-    if counts.asked - earlier.failed_at <= _RECENT:
+    hasty = expired if counts.expired_seconds - earlier.expired_seconds < _MIN_CLIENT_DEADLINE * expired else 0
+    if counts.asked - earlier.failed_at <= _RECENT_SECONDS:
         failed = failed + earlier.recent_failed
         refused = refused + earlier.recent_refused
         hasty += earlier.recent_hasty
     return replace(counts, recent_failed=failed, recent_refused=refused, recent_hasty=hasty, failed_at=failed_at)
 
 
-def _doubt_silence(answer: ProgramAnswer, slow: Mapping[str, str]) -> ProgramAnswer:
-    """If even the answers of a cluster were slow, silence there proves nothing. `slow` has these clusters by organization."""
+def _discount_timeout(answer: ProgramAnswer, slow: Mapping[str, str]) -> ProgramAnswer:
+    """Mark a timeout as inconclusive if the cluster's other responses were slow too.
+
+    `slow` maps organizations to their slow clusters.
+    """
     cluster = slow.get(answer.organization) or slow.get(answer.partner)
     if answer.state == "silent" and cluster:
-        return replace(answer, state="unasked", detail=f"cluster {cluster} answers slowly")
+        return replace(answer, state="unasked", detail=f"cluster {cluster} is slow to respond")
     return answer
 
 
@@ -293,7 +312,7 @@ def _list_lagging(states: Sequence[NodeState]) -> list[NodeState]:
 
 
 def _add_durations(figures: LedgerFigures, earlier: LedgerFigures | None) -> LedgerFigures:
-    """Add for how long the height has not changed, and for how long transactions have waited."""
+    """Return `figures` with how long the height has been unchanged and how long transactions have been pending."""
     if earlier is None:
         return figures
     seconds = figures.asked - earlier.asked
@@ -305,8 +324,8 @@ def _add_durations(figures: LedgerFigures, earlier: LedgerFigures | None) -> Led
 
 
 @dataclass(slots=True)
-class _Asker:
-    """Collects the newest figures of each node by its id, and its newest counts."""
+class _NodeQuerier:
+    """Queries nodes, and retains the latest figures and request counts for each of them."""
 
     network: NetworkFacts
     metrics: NodeMetrics
@@ -314,11 +333,13 @@ class _Asker:
     seconds: float
     requests: dict[_Start, tuple[RequestCounts, ...]]
     figures: dict[str, tuple[LedgerFigures, ...]] = field(default_factory=dict)
-    _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
+    _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS))
 
     @classmethod
-    def create(cls, network: NetworkFacts, clients: Mapping[str, ClusterClient], earlier: NodeAnswers) -> _Asker | None:
-        """None if the nodes of this ledger cannot be asked."""
+    def create(
+        cls, network: NetworkFacts, clients: Mapping[str, ClusterClient], earlier: NodeAnswers
+    ) -> _NodeQuerier | None:
+        """Return a querier for the network, or None if this ledger's nodes cannot be queried."""
         shape = read_shape(network.document)
         if shape is None or shape.metrics is None:
             return None
@@ -341,16 +362,16 @@ class _Asker:
         await self.ask(state, next(program for program in state.programs if program.port == self.metrics.port))
 
     async def recount(self, states: Sequence[NodeState], since: float) -> None:
-        """Read the nodes that have clients again, until no count is undecided or the requests are overdue."""
+        """Resample the nodes that have clients until all counts are conclusive or the pending requests are overdue."""
         used = {start for start, own in self.requests.items() if any(one.passed or _has_unfinished(one) for one in own)}
         states = [state for state in states if _identify_start(state) in used]
         asked = since
-        deadline = since + min(self.metrics.choose_patience(self.seconds), _LONGEST_RECOUNT)
+        deadline = since + min(self.metrics.choose_patience(self.seconds), _MAX_SAMPLING_SECONDS)
         while asked <= deadline:
-            await asyncio.sleep(asked + _RECOUNT - time.time())
+            await asyncio.sleep(asked + _SAMPLE_INTERVAL - time.time())
             asked = time.time()
             await gather_all(map(self.read_metrics, states))
-            if not any(_is_undecided(counts, asked - since) for counts in chain(*self.requests.values())):
+            if not any(_is_inconclusive(counts, asked - since) for counts in chain(*self.requests.values())):
                 return
 
     def _store_page(self, state: NodeState, page: str, asked: float) -> None:
@@ -374,27 +395,27 @@ class _Asker:
         requests = self.requests[_identify_start(state)] if reply.page else ()
         return replace(answer, has_metrics=bool(reply.page), requests=requests)
 
-    async def ask_partners(self, state: NodeState) -> list[ProgramAnswer]:
-        """What the other organizations answer through a node. Empty if the node does not pass requests on."""
+    async def query_partners(self, state: NodeState) -> list[ProgramAnswer]:
+        """Query the other organizations through a node. Return an empty list if the node does not relay requests."""
         relay = self.metrics.relay
         if relay is None or state.node.role != relay.role:
             return []
         reads = relay.list_partners(state.node.organization)
-        return await self.pass_on(state, relay, reads, self.seconds) if reads else []
+        return await self.relay_reads(state, relay, reads, self.seconds) if reads else []
 
-    async def pass_on(
+    async def relay_reads(
         self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
     ) -> list[ProgramAnswer]:
-        """The answers to reads that a node passes on."""
+        """Have a node relay the reads, and return the responses."""
         node = state.node
         try:
             outcomes = await self._send_reads(state, relay, reads, seconds)
         except ApiError as error:
             is_denied = error.status == 403
-            detail = f"you lack the right to get Secrets in namespace {node.namespace}" if is_denied else error.message
+            detail = f"you need permission to get Secrets in namespace {node.namespace}" if is_denied else error.message
             outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
         except (ProbeError, OSError) as error:
-            detail = str(error) or f"no answer within {self.seconds:g} s"
+            detail = str(error) or f"no response within {self.seconds:g} s"
             outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
         names = (self.network.name, node.organization, node.release, node.role)
         return [
@@ -405,7 +426,11 @@ class _Asker:
     async def _send_reads(
         self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
     ) -> Mapping[RelayedRead, ReadOutcome]:
-        """Empty if the node has no usable Secret, or if ports cannot be forwarded, which its programs report."""
+        """Send reads through a node and return their outcomes.
+
+        The result is empty if the node has no usable Secret, or if port forwarding fails, which the direct queries
+        already report.
+        """
         node = state.node
         client = self.clients[state.cluster]
         async with self._limit, AsyncExitStack() as stack:
@@ -423,23 +448,21 @@ class _Asker:
             except (KeyError, ValueError):
                 return {}
 
-    async def follow_suspects(self, states: Sequence[NodeState]) -> None:
-        """Read nodes again whose first reading may show a standstill, until they move on or count as stuck."""
+    async def poll_stalled_nodes(self, states: Sequence[NodeState]) -> None:
+        """Keep polling nodes that appear to be stalled, until they make progress or are confirmed as stuck."""
         states = [replace(state, figures=self.figures.get(state.node.id, ())) for state in states]
         longest_wait = self.metrics.longest_wait
         if not self.metrics.block_period:
-            await gather_or_stop(
-                *(self._follow(state, STUCK, lambda one: one.since) for state in _list_lagging(states))
-            )
+            await gather_or_stop(*(self._poll(state, STUCK, lambda one: one.since) for state in _list_lagging(states)))
         elif longest_wait is not None and longest_wait <= self.seconds:
             pools = list_suspect_pools(states)
-            await gather_or_stop(*(self._follow(state, longest_wait, lambda one: one.waited) for state in pools))
+            await gather_or_stop(*(self._poll(state, longest_wait, lambda one: one.waited) for state in pools))
 
-    async def _follow(self, state: NodeState, seconds: float, read_duration: Callable[[LedgerFigures], float]) -> None:
-        """Read a node until a duration in its figures has begun again, or has reached `seconds`."""
-        deadline = time.monotonic() + seconds + _AGAIN
+    async def _poll(self, state: NodeState, seconds: float, read_duration: Callable[[LedgerFigures], float]) -> None:
+        """Poll a node until the duration returned by `read_duration` resets, or for about `seconds`."""
+        deadline = time.monotonic() + seconds + _POLL_INTERVAL
         while time.monotonic() < deadline:
-            await asyncio.sleep(_AGAIN)
+            await asyncio.sleep(_POLL_INTERVAL)
             await self.read_metrics(state)
             if not all(map(read_duration, self.figures[state.node.id])):
                 return

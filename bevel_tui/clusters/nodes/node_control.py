@@ -1,7 +1,8 @@
-"""The one executor that stops or restarts a node, and waits until it works again.
+"""Stop or restart a node, and wait until it is working again. All commands do so through this module.
 
-`node_stops` says when a node may stop. All pods of a node stop together, so that copies of a node and of its database are
-from the same moment. A stop leaves a label on the workloads, so that the next run can start a node that a killed run has left.
+`node_stops` decides when a node may be stopped. All of a node's pods stop together, so that backups of the node and its
+database are consistent. Stopped workloads are labelled, so that the next run can start a node that a killed run left
+stopped.
 """
 
 from __future__ import annotations
@@ -22,24 +23,24 @@ from bevel_tui.tasks import run_tasks
 
 T = TypeVar("T")
 
-#: timeouts in seconds until old pods have ended, and until new ones work
-_GONE = 300.0
-_WORKS = 900.0
-#: seconds between two reads of a log, which has no watch
-_AGAIN = 1.0
+#: timeouts in seconds for old pods to terminate, and for new ones to start working
+_STOP_TIMEOUT = 300.0
+_START_TIMEOUT = 900.0
+#: seconds between log reads; logs have to be polled because they cannot be watched
+_POLL_INTERVAL = 1.0
 
 
 class StartedByOthers(Exception):  # noqa: N818 - named after the event
-    """Another program, such as Argo CD or Flux, has started this pod of a node that was to stay stopped."""
+    """Another tool, such as Argo CD or Flux, started a pod of a node that should have stayed stopped."""
 
 
 async def read_pods(node: NodePods) -> list[Pod]:
-    """The pods that the node has now. Raises ApiError."""
+    """Return the node's current pods. May raise ApiError."""
     return [Pod(pod) for pod in await node.access.client.list("v1", "Pod", node.namespace) if node.owns(pod)]
 
 
 async def delete_pods(access: ConnectedCluster, pods: Sequence[Object]) -> set[str]:
-    """Delete pods, so that their controllers replace them. Returns their uids. Raises ApiError."""
+    """Delete pods so that their controllers replace them, and return their UIDs. May raise ApiError."""
     uids = set()
     for pod in map(Pod, pods):
         await access.client.delete(ObjectRef("v1", "Pod", pod.name, pod.namespace), uid=pod.uid)
@@ -47,29 +48,30 @@ async def delete_pods(access: ConnectedCluster, pods: Sequence[Object]) -> set[s
     return uids
 
 
-async def restart_node(node: NodePods, seconds: float = _WORKS) -> None:
-    """Replace the node's pods, and wait until the new ones work. Raises BevelError and ApiError."""
+async def restart_node(node: NodePods, seconds: float = _START_TIMEOUT) -> None:
+    """Replace the node's pods and wait until the new ones are working. May raise BevelError or ApiError."""
     await wait_until_working(node, seconds, await delete_pods(node.access, await read_pods(node)))
 
 
 async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:
-    """Stop a node, return the result of `work`, and start the node in any case. If it worked before, wait until it does again.
+    """Stop a node, run `work` and return its result. The node is started again even if `work` fails.
 
-    Workloads that have no replicas stay untouched. Raises StartedByOthers, BevelError, ApiError, and the errors of `work`.
+    If the node was ready before, wait until it is working again. Workloads with no replicas are left alone. May raise
+    StartedByOthers, BevelError, ApiError or any error from `work`.
     """
-    has_worked = _are_ready(node, await read_pods(node))
+    was_ready = _are_ready(node, await read_pods(node))
     try:
         for workload, count in _list_running_workloads(node):
             await _scale(node, workload, 0, str(count))
         try:
-            async with asyncio.timeout(_GONE):
+            async with asyncio.timeout(_STOP_TIMEOUT):
                 await _wait_for_pods(node, lambda pods: not pods)
         except TimeoutError:
-            raise _make_timeout_error(node, "did not stop", _GONE) from None
+            raise _make_timeout_error(node, "did not stop", _STOP_TIMEOUT) from None
         result = await _work_unless_started(node, work)
     finally:
         await start_node(node)
-    if has_worked:
+    if was_ready:
         await wait_until_working(node)
     return result
 
@@ -82,13 +84,13 @@ async def _work_unless_started(node: NodePods, work: Callable[[], Awaitable[T]])
             raise StartedByOthers(watching.result()[0].name)
         result = await working
         pods = await read_pods(node)
-        if pods:  # the watch may be late
+        if pods:  # the watch may be lagging
             raise StartedByOthers(pods[0].name)
         return result
 
 
 async def start_node(node: NodePods) -> None:
-    """Give a stopped node its pods again, without waiting for them. Raises ApiError."""
+    """Scale a stopped node back up without waiting for its pods. May raise ApiError."""
     for workload, count in _list_running_workloads(node):
         await _scale(node, workload, count, None)
 
@@ -101,10 +103,12 @@ async def _scale(node: NodePods, workload: ObjectRef, count: int, label: str | N
     await node.access.client.patch(workload, {"metadata": {"labels": {STOPPED: label}}, "spec": {"replicas": count}})
 
 
-async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uids: Collection[str] = ()) -> None:
-    """Wait until all pods of the node work. Those with `former_uids` do not count.
+async def wait_until_working(
+    node: NodePods, seconds: float = _START_TIMEOUT, former_uids: Collection[str] = ()
+) -> None:
+    """Wait until all of the node's pods are working, ignoring those in `former_uids`.
 
-    Raises BevelError and ApiError.
+    Raise BevelError on timeout, and ApiError if a request fails.
     """
     loop = asyncio.get_running_loop()
     ready_since = math.inf
@@ -116,7 +120,7 @@ async def wait_until_working(node: NodePods, seconds: float = _WORKS, former_uid
                 new_pods = [pod for pod in pods if is_ready(pod) and pod.uid not in former_uids]
                 if all([await judge_pod(node, pod, loop.time() - ready_since) == "working" for pod in new_pods]):
                     return
-                await asyncio.sleep(_AGAIN)
+                await asyncio.sleep(_POLL_INTERVAL)
     except TimeoutError:
         raise _make_timeout_error(node, "was not ready", seconds) from None
 
@@ -139,7 +143,7 @@ async def _wait_for_pods(node: NodePods, is_reached: Callable[[list[Pod]], bool]
             pods[pod.name] = pod
         if is_synced and is_reached(list(pods.values())):
             return list(pods.values())
-    raise AssertionError("a watch has no end")
+    raise AssertionError("the watch ended unexpectedly")
 
 
 def _make_timeout_error(node: NodePods, problem: str, seconds: float) -> BevelError:

@@ -1,7 +1,7 @@
-"""The pods of a node, and the one judgement of whether they work.
+"""Identify a node's pods and evaluate whether they are working.
 
-The rule for stopping a node and every wait after a restart use `judge_pod`. So no command stops the next node on weaker
-evidence than another command would.
+`judge_pod` is used both to decide whether a node may be stopped and to wait for a node after a restart, so all commands
+require the same evidence before they stop the next node.
 """
 
 from __future__ import annotations
@@ -26,9 +26,10 @@ from bevel_tui.tasks import gather_all
 
 @dataclass(frozen=True, slots=True)
 class NodePods:
-    """The pods of a node. `replicas` has their number for each workload.
+    """Identifies the pods of a node. `replicas` maps each workload to its number of pods.
 
-    With its `network`, a node works only if it answers and takes part in the ledger. Without, ready pods are enough.
+    If `network` is set, the node counts as working only if it responds and participates in the ledger. Otherwise, ready
+    pods are enough.
     """
 
     access: ConnectedCluster
@@ -41,7 +42,7 @@ class NodePods:
 
     @classmethod
     def of_stateful_set(cls, access: ConnectedCluster, namespace: str, name: str) -> NodePods:
-        """A node that is one StatefulSet with one pod."""
+        """Describe a node that consists of a single-pod StatefulSet."""
         return cls(access, namespace, name, {ObjectRef("apps/v1", "StatefulSet", name, namespace): 1})
 
     @classmethod
@@ -53,13 +54,16 @@ class NodePods:
         workloads: Iterable[ObjectRef],
         role: str = "",
     ) -> NodePods:
-        """A node of a ledger whose workloads have one pod each. A node that leaves the network needs its former `role`."""
+        """Describe a ledger node whose workloads have one pod each.
+
+        Pass `role` if the node is being removed from the network.
+        """
         replicas = dict.fromkeys(workloads, 1)
         role = role or find_roles(network).get(step.id, "")
         return cls(access, str(step.namespace), step.release, replicas, step.chart, network, role)
 
     def owns(self, pod: Object) -> bool:
-        """Whether a pod belongs to the node. The owners of a Deployment's pods are its ReplicaSets."""
+        """Return whether a pod belongs to the node. A Deployment's pods are matched through their ReplicaSets."""
         return any(
             (workload.kind, workload.name) == (owner.kind, owner.name)
             or (owner.kind == "ReplicaSet" and re.fullmatch(re.escape(workload.name) + r"-[a-z0-9]+", owner.name))
@@ -69,26 +73,29 @@ class NodePods:
 
 
 def is_ready(pod: Pod) -> bool:
-    """Whether Kubernetes sends requests to a pod. That alone does not mean that it works."""
+    """Return whether a pod is ready and not terminating. This alone does not mean that the node is working."""
     return pod.is_ready and not pod.is_being_deleted
 
 
 async def judge_pod(node: NodePods, pod: Object, waited: float | None = None) -> State:
-    """Whether a pod works: it is ready, no program in it hangs, and it has reported its start. Raises ApiError.
+    """Return a pod's state. It is working if it is ready, none of its processes is hung, and it has logged its startup.
 
-    A caller that has replaced the pod gives the seconds that it has `waited` since the pod became ready.
+    If the caller replaced the pod, `waited` is the number of seconds since the pod became ready. May raise ApiError.
     """
     pod = Pod(pod)
     if not is_ready(pod):
         return "down"
     has_started = await _has_started(node, pod, waited)
-    if (has_started or waited is None) and await _has_silent_program(node, pod):
+    if (has_started or waited is None) and await _has_hung_process(node, pod):
         return "down"
     return "working" if has_started else "unknown"
 
 
 async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:
-    """A pod is ready before its node takes part in the ledger. The log of an older pod may no longer show its start."""
+    """Return whether the pod's node has joined the ledger, which happens some time after the pod becomes ready.
+
+    Older pods are assumed to have joined, because their logs may no longer include the startup messages.
+    """
     ready_since = pod.condition("Ready").changed_at or 0.0
     if waited is None and time.time() - ready_since > START_REPORT:
         return True
@@ -103,14 +110,14 @@ async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:
 
 
 def _is_companion(node: NodePods, pod: Pod) -> bool:
-    """Whether a pod is a database or a tool beside the pod that runs the ledger's program."""
+    """Return whether a pod is a supporting database or tool, rather than the ledger node itself."""
     program = find_consensus_container(node.chart) or find_endorser(node.chart)
     if program is None or len(node.replicas) == 1:
         return False
     return pod.owner.kind != program.kind or not re.fullmatch(program.workload, pod.owner.name)
 
 
-async def _has_silent_program(node: NodePods, pod: Pod) -> bool:
+async def _has_hung_process(node: NodePods, pod: Pod) -> bool:
     client = node.access.client
     network = node.network
     if network is None or _is_companion(node, pod):

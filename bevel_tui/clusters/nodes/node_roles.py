@@ -1,4 +1,4 @@
-"""What the logs of nodes say about their role. A program that answers may not have joined the others yet."""
+"""Determine a node's role from its log, since a node that is responding may not have joined the others yet."""
 
 from __future__ import annotations
 
@@ -11,14 +11,17 @@ from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes
 from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.pod_behaviour import Behaviour, Leadership
 
-#: maximum number of log lines to read; after a restart a node's messages about consensus are among the first ones
+#: maximum number of log lines to read; a node logs its consensus messages soon after it restarts
 _LINES = 2000
-#: seconds after which a ready node counts as started, because one with a higher log level does not report its start
+#: seconds after which a ready node is assumed to have started, because higher log levels hide the startup message
 START_REPORT = 120.0
 
 
 async def reports_consensus(client: ClusterClient, pod: Object, node: Behaviour) -> bool:
-    """Whether the pod's log shows that it takes part in consensus. Raises ApiError if the cluster does not answer."""
+    """Return whether the pod's log shows it participating in consensus.
+
+    Raise ApiError if the cluster does not respond.
+    """
     if node.consensus is None:
         return True
     logs = await _read_logs(client, Pod(pod), node)
@@ -26,17 +29,20 @@ async def reports_consensus(client: ClusterClient, pod: Object, node: Behaviour)
 
 
 async def reports_start(client: ClusterClient, pod: Object, endorser: Behaviour) -> bool:
-    """Whether the pod's log shows that it accepts transactions. Raises ApiError if the cluster does not answer."""
+    """Return whether the pod's log shows that it accepts transactions.
+
+    Raise ApiError if the cluster does not respond.
+    """
     return any(
         endorser.endorser_line in line for lines in await _read_logs(client, Pod(pod), endorser) for line in lines
     )
 
 
 async def count_led_channels(client: ClusterClient, pod: Object, node: Behaviour) -> int:
-    """The number of channels that the node in a pod leads. Raises ApiError if the cluster does not answer.
+    """Return the number of channels that the pod's node leads. Raise ApiError if the cluster does not respond.
 
-    The result is 0 if the ledger has no lasting leader, or if the log cannot be read. A leader logs each block, so the end
-    of its log shows all channels that have transactions.
+    Return 0 if the ledger has no stable leader or the log cannot be read. A leader logs every block, so the end of its
+    log covers all active channels.
     """
     if node.consensus is None or node.consensus.leadership is None:
         return 0
@@ -45,7 +51,7 @@ async def count_led_channels(client: ClusterClient, pod: Object, node: Behaviour
 
 
 def find_led_channels(lines: Iterable[str], leadership: Leadership) -> set[str]:
-    """The channels that a node leads at the end of its log."""
+    """Return the channels that a node leads as of the end of its log."""
     channels: set[str] = set()
     for line in lines:
         match = re.search(leadership.held, line)
@@ -57,7 +63,7 @@ def find_led_channels(lines: Iterable[str], leadership: Leadership) -> set[str]:
 
 
 async def _read_logs(client: ClusterClient, pod: Pod, node: Behaviour) -> list[list[str]]:
-    """The lines of each container of the pod that `node` describes."""
+    """Return the log lines of each container in the pod that matches `node`."""
     logs = []
     for container in pod.pod_spec.containers:
         if not re.fullmatch(node.container, container.name):

@@ -1,4 +1,7 @@
-"""Read whether the nodes of a ledger work: by asking them in their pods where this operator may, and otherwise at their endpoints."""
+"""Determine whether ledger nodes are working.
+
+Nodes are queried in their pods if this operator has access to them, and through their endpoints otherwise.
+"""
 
 from __future__ import annotations
 
@@ -23,20 +26,23 @@ from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all
 
-#: the ends of the codes with which a gateway answers for a component that does not run
+#: suffixes of the check codes that mean the gateway responded but its backend is not running
 _WITHOUT_BACKEND = ("-backend", "-closed")
 
 
 @dataclass(frozen=True, slots=True)
 class NodeReader:
-    """Reads the nodes of one network. `steps` are their releases by id, and `clusters` those that are connected."""
+    """Reads the state of a network's nodes.
+
+    `steps` maps node IDs to releases, and `clusters` holds the open connections.
+    """
 
     network: Network
     steps: Mapping[str, ReleaseStep]
     clusters: Mapping[str, ConnectedCluster]
 
     async def read_states(self, nodes: Iterable[LedgerNode]) -> dict[LedgerNode, State]:
-        """The state of each node. Another operator's node is left out if there is no way to ask it."""
+        """Return the state of each node. Other operators' nodes are omitted if there is no way to query them."""
         by_namespace: dict[tuple[str, str], list[LedgerNode]] = {}
         for node in nodes:
             by_namespace.setdefault((node.cluster, node.namespace), []).append(node)
@@ -48,15 +54,18 @@ class NodeReader:
         if access is not None:
             try:
                 pods = [Pod(pod) for pod in await access.client.list("v1", "Pod", nodes[0].namespace)]
-                states = await gather_all(self._judge_workloads(access, node, pods) for node in nodes)
+                states = await gather_all(self._evaluate_workloads(access, node, pods) for node in nodes)
                 return dict(zip(nodes, states, strict=True))
             except ApiError:
-                pass  # the endpoints may still answer
+                pass  # the endpoints may still respond
         nodes = [node for node in nodes if node.managed or self._list_endpoints(node)]
-        return dict(zip(nodes, map(_judge_answers, await gather_all(map(self._ask, nodes))), strict=True))
+        return dict(zip(nodes, map(_evaluate_probe_results, await gather_all(map(self._ask, nodes))), strict=True))
 
-    async def _judge_workloads(self, access: ConnectedCluster, node: LedgerNode, pods: Sequence[Pod]) -> State:
-        """The state of the first workload that does not work. `pods` are those of the namespace. Raises ApiError."""
+    async def _evaluate_workloads(self, access: ConnectedCluster, node: LedgerNode, pods: Sequence[Pod]) -> State:
+        """Return the state of the node's first workload that is not working, or "working" if they all are.
+
+        `pods` are all the pods in the namespace. May raise ApiError.
+        """
         step = self.steps[node.id]
         for workload in list_workloads(step):
             own = NodePods.of_release(access, self.network, step, [workload], node.role)
@@ -67,7 +76,7 @@ class NodeReader:
         return "working"
 
     async def count_led_channels(self, node: LedgerNode) -> int:
-        """The number of channels that a node leads; 0 if that cannot be read."""
+        """Return the number of channels that a node leads, or 0 if that cannot be determined."""
         step = self.steps[node.id]
         container = find_consensus_container(step.chart)
         stateful_sets = list_consensus_sets(step)
@@ -84,7 +93,10 @@ class NodeReader:
     async def ask_ledger(
         self, witness: LedgerNode, unknown_nodes: Iterable[LedgerNode], all_nodes: Collection[LedgerNode]
     ) -> dict[LedgerNode, State]:
-        """Those of the unknown nodes in other clusters that work, because the own node `witness` sees all nodes."""
+        """Infer which unknown nodes in other clusters are working, using the peer count of our own node `witness`.
+
+        They are considered to be working if the witness is connected to all nodes.
+        """
         asked = [
             node
             for node in unknown_nodes
@@ -94,7 +106,7 @@ class NodeReader:
         return {node: "working" for node in asked if sees_everybody(peer_counts, node, all_nodes)}
 
     async def count_known_peers(self, peers: Sequence[LedgerNode]) -> dict[tuple[LedgerNode, str], int]:
-        """How many other peers each of these knows, by channel. Peers that do not tell are left out."""
+        """Return how many other peers each peer knows on each channel. Peers that do not report a count are omitted."""
         all_figures = await gather_all(map(self._read_figures, peers))
         return {
             (peer, figures.channel): figures.peers
@@ -104,7 +116,10 @@ class NodeReader:
         }
 
     async def _read_figures(self, node: LedgerNode) -> Sequence[LedgerFigures]:
-        """What a node's metrics say: through a forwarded port, or else at its endpoints. Empty if neither answers."""
+        """Read a node's metrics through a forwarded port, falling back to its endpoints.
+
+        Return nothing if neither responds.
+        """
         metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
         if metrics is None:
             return ()
@@ -119,7 +134,10 @@ class NodeReader:
         return read_facts({name: value for result in await self._ask(node) for name, value in result.facts.items()})
 
     def _list_endpoints(self, node: LedgerNode) -> list[Endpoint]:
-        """The endpoints that this machine can find by the preset alone. Their certificates are the owner's concern."""
+        """Return the node's endpoints that can be located from the preset alone.
+
+        They have no CA certificate attached, because verifying their certificates is up to the node's owner.
+        """
         return [
             replace(endpoint, trust=None)
             for endpoint in self.steps[node.id].endpoints
@@ -127,7 +145,7 @@ class NodeReader:
         ]
 
     async def _ask(self, node: LedgerNode) -> list[CheckResult]:
-        """Probe a node's endpoints as a stranger, without any credentials."""
+        """Probe a node's endpoints anonymously, without any credentials."""
         from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
         from bevel_tui.reachability.checks import check_cluster
 
@@ -153,15 +171,21 @@ class NodeReader:
         return [result async for result in results]
 
 
-def _judge_answers(results: Sequence[CheckResult]) -> State:
-    """A connection alone proves nothing, because the gateway accepts it."""
+def _evaluate_probe_results(results: Sequence[CheckResult]) -> State:
+    """Derive a node's state from probe results.
+
+    A successful connection is not enough, because the gateway accepts it.
+    """
     if any((result.code or "").endswith(_WITHOUT_BACKEND) for result in results):
         return "down"
     return "working" if any((result.id, result.status) == ("protocol", "ok") for result in results) else "unknown"
 
 
 def list_workloads(step: ReleaseStep) -> list[ObjectRef]:
-    """The workloads that make up the node. Deployments beside a StatefulSet are tools."""
+    """Return the workloads that make up a node.
+
+    If it has a StatefulSet, its Deployments are just tools and are excluded.
+    """
     stateful_sets, deployments = (
         [item.ref for item in step.expects if item.ref.kind == kind] for kind in ("StatefulSet", "Deployment")
     )

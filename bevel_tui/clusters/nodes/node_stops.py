@@ -1,7 +1,7 @@
-"""Wait until `network.stop_rule` permits the stop of a node. Every command that stops nodes goes through this module.
+"""Wait until `network.stop_rule` allows a node to be stopped. Every command that stops nodes uses this module.
 
-The states are read again before each stop, because a drain or another operator can take a node away at any time. They
-come from several clusters, logs and endpoints, which have no common watch.
+Node states are read again before each stop, because a drain or another operator can take a node down at any time. They
+are polled because they come from several clusters, logs and endpoints, which cannot be watched together.
 """
 
 from __future__ import annotations
@@ -25,21 +25,22 @@ from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
-#: seconds for which a stop waits for missing nodes; a drain takes less
+#: seconds to wait for unavailable nodes before giving up on a stop; longer than a drain takes
 PATIENCE = 300.0
-#: seconds for a gateway to find a peer again, and for the metrics of the others to show what they know
+#: seconds for a gateway to pick up a restarted peer, and for the other peers' metrics to catch up
 CLIENT_RETURN = 5.0
-#: seconds for which a stop waits until the peers know each other again. They try to reconnect every 25 seconds
-_DISCOVERY = 60.0
-#: seconds between two readings
-_AGAIN = 1.0
+#: seconds to wait for the peers to rediscover each other; they retry their connections every 25 seconds
+_DISCOVERY_TIMEOUT = 60.0
+#: seconds between polls
+_POLL_INTERVAL = 1.0
 
 
 @dataclass(frozen=True, slots=True)
 class StopReport:
-    """A sentence for the user: why a stop `waits`, what `pauses` with it, or what the count `assumes`.
+    """A message for the user about stopping a node.
 
-    `awaited` names what a waiting stop waits for.
+    Depending on `kind`, it explains why the stop has to wait, which services it pauses, or which nodes are assumed to
+    be working. For a wait, `awaited` describes what is being waited for.
     """
 
     kind: Literal["waits", "pauses", "assumes"]
@@ -48,7 +49,10 @@ class StopReport:
 
 
 class NodeStops:
-    """The stops of one run. `steps` contain the releases of all nodes. `services` default to those of the network."""
+    """Coordinates the node stops in a run.
+
+    `steps` must include the releases of all nodes. `services` defaults to the network's services.
+    """
 
     def __init__(
         self,
@@ -61,23 +65,25 @@ class NodeStops:
         self._reader = NodeReader(network, {s.id: s for s in steps if isinstance(s, ReleaseStep)}, clusters)
         self._nodes = {node.id: node for service in self._services for node in service.quorum.list_nodes()}
         self._assumed: set[LedgerNode] = set()
-        #: how many peers each peer knew before the first one stopped, by channel
+        #: how many peers each peer knew on each channel before the first stop
         self._known_peers: asyncio.Task[dict[tuple[LedgerNode, str], int]] | None = None
-        #: the event loop's time at which a peer last returned
+        #: the event loop time at which a peer last came back up
         self._peer_returned_at: float | None = None
 
     def find_node(self, step_id: str) -> LedgerNode | None:
-        """The node of a release, if the rule applies to it."""
+        """Return the node for a release step, or None if the stop rule does not apply to it."""
         node = self._nodes.get(step_id)
         return node if node is not None and stop_rule.is_stoppable(node) else None
 
     async def list_down(self, nodes: Sequence[LedgerNode]) -> set[LedgerNode]:
-        """Those of these nodes that do not work. A node in a forgotten cluster has no release to ask about."""
+        """Return the nodes that are down. Nodes in forgotten clusters are skipped because they have no release."""
         states = await self._reader.read_states(node for node in nodes if node.id in self._reader.steps)
         return {node for node, state in states.items() if state == "down"}
 
     async def plan_lanes(self, nodes: Sequence[LedgerNode]) -> tuple[list[list[LedgerNode]], set[LedgerNode]]:
-        """The order in which these nodes take turns (`plan_stop_lanes`), and those of them that are down."""
+        """Return the order in which to stop the nodes (see `plan_stop_lanes`), and the set of nodes that are already
+        down.
+        """
         states = await self._reader.read_states(nodes)
         led_channels = dict(zip(nodes, await gather_all(map(self._reader.count_led_channels, nodes)), strict=True))
         lanes = plan_stop_lanes(self._services, nodes, self._reader.steps)
@@ -87,9 +93,9 @@ class NodeStops:
     async def wait_for_turn(
         self, node: LedgerNode, check_stop: Callable[[], None] = lambda: None
     ) -> AsyncIterator[StopReport]:
-        """Yield reports until the node may stop. `check_stop` can end the wait with an error.
+        """Yield progress reports until the node can be stopped safely, or raise BevelError after `PATIENCE` seconds.
 
-        Raises BevelError after `PATIENCE` seconds.
+        `check_stop` is called between polls, and can abort the wait by raising an error.
         """
         services = [service for service in self._services if node in service.quorum.list_nodes()]
         if self._is_peer(node):
@@ -102,20 +108,23 @@ class NodeStops:
             yield StopReport("pauses", stop_rule.make_sentence(stop_rule.describe_pause(paused, [node])))
 
     async def find_objection(self, node: LedgerNode) -> Objection | None:
-        """Why the node may not stop now, for a caller that cannot wait."""
+        """Return the reason why the node cannot be stopped right now, or None if it can. This does not wait."""
         services = [service for service in self._services if node in service.quorum.list_nodes()]
         states, hidden = await self._read_states(node, services)
         return stop_rule.find_objection(services, node, {**states, **dict.fromkeys(hidden, "working")})
 
     async def wait_for_removal(self, node: LedgerNode, remaining: Sequence[Service]) -> AsyncIterator[StopReport]:
-        """Yield reports until a node may leave for good. `remaining` are the services without it. Raises BevelError."""
+        """Yield progress reports until the node can be removed permanently, or raise BevelError on timeout.
+
+        `remaining` describes the services as they will be without the node.
+        """
         names = {service.name for service in self._services if node in service.quorum.list_nodes()}
         services = [service for service in remaining if service.name in names]
         async for report in self._wait(node, services, stop_rule.find_objection_to_removal, lambda: None):
             yield report
 
     def note_return(self, step_id: str) -> None:
-        """Record that the node of a release works again."""
+        """Record that a release's node is working again."""
         if step_id in self._nodes and self._is_peer(self._nodes[step_id]):
             self._peer_returned_at = asyncio.get_running_loop().time()
 
@@ -125,7 +134,7 @@ class NodeStops:
     async def _read_states(
         self, node: LedgerNode, services: Sequence[Service]
     ) -> tuple[dict[LedgerNode, State], list[LedgerNode]]:
-        """The states of the services' nodes, and the nodes about which no wait would reveal anything."""
+        """Return the states of the services' nodes, and a list of the nodes whose state cannot be determined at all."""
         nodes = dict.fromkeys((node, *(other for service in services for other in service.quorum.list_nodes())))
         states = await self._reader.read_states(nodes)
         unknown = [other for other in nodes if states.get(other, "unknown") == "unknown"]
@@ -149,50 +158,55 @@ class NodeStops:
                 break
             if loop.time() >= deadline:
                 raise self._make_error(node, objection)
-            text = f"{node} keeps running for now: {objection}."
+            text = f"Waiting to stop {node}: {objection}."
             if text != reported_text:
                 minutes = f"{PATIENCE / 60:.0f} minutes"
                 yield StopReport("waits", text, f"{join_names(objection.missing, most=2)}, for up to {minutes}")
                 reported_text = text
-            await asyncio.sleep(_AGAIN)
+            await asyncio.sleep(_POLL_INTERVAL)
             check_stop()
         if not self._assumed.issuperset(hidden) and find_objection(services, node, states):
             self._assumed.update(hidden)
             names = ", ".join(map(str, hidden))
-            yield StopReport("assumes", f"bevel-tui counts on {names}, which it cannot reach from this machine.")
+            yield StopReport("assumes", f"{names} cannot be reached from this machine, and will be treated as working.")
 
     async def _wait_for_discovery(self, node: LedgerNode, check_stop: Callable[[], None]) -> AsyncIterator[StopReport]:
-        """Wait until the peers know each other as before the first stop. A client's peer only asks those that it knows."""
+        """Wait until each peer knows as many peers as it did before the first stop.
+
+        This matters because a client's peer only sends requests to peers that it has discovered.
+        """
         peers = [other for other in self._nodes.values() if self._is_peer(other)]
         if self._known_peers is None:
             self._known_peers = asyncio.ensure_future(self._reader.count_known_peers(peers))
-        former_counts = await asyncio.shield(self._known_peers)
+        previous_counts = await asyncio.shield(self._known_peers)
         if self._peer_returned_at is None:
             return
         loop = asyncio.get_running_loop()
         is_reported = False
         await asyncio.sleep(self._peer_returned_at + CLIENT_RETURN - loop.time())
-        deadline = loop.time() + _DISCOVERY
-        while former_counts and loop.time() < deadline:
+        deadline = loop.time() + _DISCOVERY_TIMEOUT
+        while previous_counts and loop.time() < deadline:
             counts = await self._reader.count_known_peers(peers)
-            if all(counts.get(place, 0) >= count for place, count in former_counts.items()):
+            if all(counts.get(place, 0) >= count for place, count in previous_counts.items()):
                 return
             if not is_reported:
-                text = f"{node} keeps running until the peers have found each other again."
-                yield StopReport("waits", text, "the peers to find each other again")
+                text = f"Waiting for the peers to rediscover each other before stopping {node}."
+                yield StopReport("waits", text, "the peers to rediscover each other")
                 is_reported = True
-            await asyncio.sleep(_AGAIN)
+            await asyncio.sleep(_POLL_INTERVAL)
             check_stop()
 
     def _make_error(self, node: LedgerNode, objection: Objection) -> BevelError:
         missing = next(iter(objection.missing))
         access = self._reader.clusters.get(missing.cluster)
         if missing.managed and access is not None:
-            advice = f"Bring {missing} back; start with: {kubectl(access.context, missing.namespace)} get pods,events"
+            advice = (
+                f"Get {missing} running again. Start with: {kubectl(access.context, missing.namespace)} get pods,events"
+            )
         else:
-            advice = f"Make sure that {missing} runs, and that this machine reaches it; `bevel-tui check` tests the way"
+            advice = f"Make sure that {missing} is running and reachable from this machine (use `bevel-tui check`)."
         return BevelError(
             Code.STEP_FAILED,
-            f"bevel-tui has not stopped {node}: {objection}.",
+            f"bevel-tui did not stop {node}: {objection}.",
             remedy=f"{advice}\nThen run the same command again.",
         )

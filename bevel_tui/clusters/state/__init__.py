@@ -1,1 +1,1 @@
-"""The records of a network in its clusters. The cluster is the state: bevel-tui decides nothing by a local file."""
+"""A network's records, which are stored in its clusters. bevel-tui never bases a decision on a local state file."""

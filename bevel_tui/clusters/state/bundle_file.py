@@ -1,11 +1,11 @@
-"""File format of a bundle: one YAML document that a user can read before sending or importing it.
+"""The bundle file format: a single YAML document that users can review before sending or importing it.
 
-It holds texts, a digest of each item and a digest of the whole content, and no data that a reader cannot check. A
-digest proves that the content is unchanged, but not who sent it. Users must compare it with the sender over another
-channel.
+A bundle contains the transferred values, a digest of each item and a digest of the whole, and nothing that a reader
+cannot verify. A digest proves that the content is unchanged but not who sent it, so users must confirm it with the
+sender over another channel.
 
-The module also converts the material of a handoff to an item of a bundle and back. Both directions use the same filter
-(`filter.extract`).
+This module also converts between handoff material and bundle items, using the same filter (`filter.extract`) in both
+directions.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from bevel_tui.records.text import text_files
 from bevel_tui.records.text.strict_yaml_parser import YamlSyntaxError, read, scalar
 from bevel_tui.records.trees import map_leaves
 
-#: maximum bytes of a bundle; a ConfigMap holds 1 MiB, and so does a chart that includes the content
+#: maximum size of a bundle; both a ConfigMap and a chart that includes the content are limited to 1 MiB
 MAX_BYTES = 700_000
 MAX_ITEMS = 2_000
 
@@ -49,7 +49,7 @@ class _Model(BaseModel):
 
 
 class ItemSource(_Model):
-    """The object in its owner's cluster from which an item was taken."""
+    """The object in the sender's cluster that an item was taken from."""
 
     apiVersion: Words  # noqa: N815 - as Kubernetes spells it
     kind: Words
@@ -58,17 +58,20 @@ class ItemSource(_Model):
 
     @property
     def ref(self) -> ObjectRef:
-        """The object's reference, as in steps."""
+        """The source object as an `ObjectRef`."""
         return ObjectRef(self.apiVersion, self.kind, self.name, self.namespace)
 
     @classmethod
     def of(cls, ref: ObjectRef) -> ItemSource:
-        """Return the source for a reference in a step."""
+        """Create an item source from an `ObjectRef`."""
         return cls(apiVersion=ref.api_version, kind=ref.kind, namespace=ref.namespace, name=ref.name)
 
 
 class Item(_Model):
-    """Content of one handoff. `data` has texts by data key, `base64` has binary values. `sha256` is the digest of both."""
+    """The content of one handoff.
+
+    `data` holds the text values and `base64` the binary ones, both by data key. `sha256` is a digest of both.
+    """
 
     handoff: Words
     source: ItemSource
@@ -78,7 +81,7 @@ class Item(_Model):
 
     @classmethod
     def of(cls, handoff: str, source: ObjectRef, values: Mapping[str, bytes]) -> Item:
-        """Return an item with its digest, from raw values by data key."""
+        """Create an item from raw values by data key, and compute its digest."""
         data: dict[str, str] = {}
         encoded: dict[str, str] = {}
         for key, value in sorted(values.items()):
@@ -96,17 +99,17 @@ class Item(_Model):
         return _hash_json((self.data, self.base64))
 
     def values(self) -> dict[str, bytes]:
-        """Return the raw values by data key. Raises ValueError for invalid base64."""
+        """Return the raw values by data key. Raise ValueError if a value is not valid base64."""
         raw_values = {key: value.encode() for key, value in self.data.items()}
         for key, value in self.base64.items():
             try:
                 raw_values[key] = base64.b64decode(value, validate=True)
             except binascii.Error as error:
-                raise ValueError(f"{key} is no base64") from error
+                raise ValueError(f"{key} is not valid base64") from error
         return raw_values
 
     def as_object(self) -> MutableObject:
-        """Return the source object as an API server would, reduced to the transferred data."""
+        """Return the source object in the form that an API server would return it, with only the transferred data."""
         values = self.values()
         obj: MutableObject = {
             "apiVersion": self.source.apiVersion,
@@ -123,43 +126,45 @@ class Item(_Model):
 
 
 class Bundle(_Model):
-    """All material that one operator hands to another at one time. `from` and `for` are organizations."""
+    """The material that one operator sends to another in a single exchange. `from` and `for` list organizations."""
 
     apiVersion: Literal["bevel-tui/v1"] = "bevel-tui/v1"  # noqa: N815
     kind: Literal["Handoff"] = "Handoff"
     network: Words
     platform: Words
-    #: id of the plan with every organization managed; it is equal for both operators if their presets agree
+    #: the plan's ID with all organizations treated as managed, which is the same for both operators if their presets
+    #: match
     plan: Words
     senders: tuple[Words, ...] = Field(alias="from", min_length=1)
     receivers: tuple[Words, ...] = Field(alias="for", min_length=1)
     created: datetime
     items: tuple[Item, ...] = Field((), max_length=MAX_ITEMS)
-    #: completed steps of the sender that steps of the receiver wait for
+    #: steps that the sender has completed and that the receiver is waiting for
     done: tuple[Words, ...] = Field((), max_length=MAX_ITEMS)
     #: cluster -> IPv4 address of its gateway or nodes
     addresses: dict[str, Annotated[str, Field(pattern=r"^[0-9]{1,3}(\.[0-9]{1,3}){3}$")]] = {}
-    #: recorded state of a running network (`platforms.common.permanent_facts`) for an operator that joins it; it contains no secret
+    #: the recorded state of a running network (`platforms.common.permanent_facts`), for a joining operator; has no
+    #: secrets
     memory: dict[Words, str] = Field({}, max_length=20)
     #: material that the receiver needs but the sender does not have yet; a later bundle will contain it
     pending: tuple[Words, ...] = Field((), max_length=MAX_ITEMS)
     digest: Digest = "sha256:" + "0" * 64
 
     def sealed(self) -> Bundle:
-        """Return a copy with its digest."""
+        """Return a copy of the bundle with its digest filled in."""
         return self.model_copy(update={"digest": self.actual_digest()})
 
     def actual_digest(self) -> str:
-        """Return the digest of the whole content except the digest itself."""
+        """Compute the digest of everything in the bundle except the `digest` field."""
         return _hash_json({key: value for key, value in self.plain().items() if key != "digest"})
 
     def plain(self) -> dict[str, Any]:
-        """Return the bundle as JSON data with the keys of the file."""
+        """Return the bundle as JSON data, using the same keys as the file."""
         return self.model_dump(mode="json", by_alias=True)
 
 
 def creation_time() -> datetime:
-    """Return the creation time for a new bundle: UTC, in whole seconds."""
+    """Return the creation time for a new bundle: the current UTC time, truncated to seconds."""
     return datetime.now(UTC).replace(microsecond=0)
 
 
@@ -172,7 +177,7 @@ def _hash_json(value: object) -> str:
 
 
 class _BundleDumper(yaml.SafeDumper):
-    """Writes multi-line texts as such, so that the bundle is readable."""
+    """A YAML dumper that writes multi-line strings in block style, so that bundles are readable."""
 
     def ignore_aliases(self, data: object) -> bool:
         return True
@@ -182,7 +187,7 @@ class _BundleDumper(yaml.SafeDumper):
 
 
 def _represent_text(dumper: _BundleDumper, value: str) -> yaml.ScalarNode:
-    """Write a text in block style if this preserves it, else in double quotes, so that no reader interprets it."""
+    """Represent a string in block style if that preserves it. Otherwise, quote it if a parser could misread it."""
     lines = value.split("\n")
     fit = len(lines) > 1 and all(line.isprintable() and line == line.strip() for line in lines) and lines[0]
     return dumper.represent_scalar("tag:yaml.org,2002:str", value, style="|" if fit else _choose_quote(value))
@@ -197,7 +202,7 @@ _BundleDumper.add_representer(str, _represent_text)
 
 
 def dump(bundle: Bundle) -> str:
-    """Return the content of the bundle's file, without empty fields."""
+    """Serialize a bundle as YAML, omitting empty fields."""
     tree = {key: value for key, value in bundle.plain().items() if value not in ([], {}, None)}
     tree["items"] = [
         {key: value for key, value in item.items() if value not in ([], {}, None)} for item in tree.get("items", [])
@@ -206,7 +211,7 @@ def dump(bundle: Bundle) -> str:
 
 
 def save_bundle(bundle: Bundle, path: Path) -> None:
-    """Write the file atomically. Only its owner may read it. Raises BevelError(USAGE)."""
+    """Write a bundle atomically to a file that only its owner can read. Raise BevelError(USAGE) on failure."""
     try:
         text_files.replace_file(path, dump(bundle), is_private=True)
     except OSError as error:
@@ -221,20 +226,20 @@ def save_bundle(bundle: Bundle, path: Path) -> None:
 
 
 def load_bundle(path: Path) -> Bundle:
-    """Read a bundle from a file and check it. Raises BevelError(HANDOFF_REFUSED)."""
+    """Read and validate a bundle file. Raise BevelError(HANDOFF_REFUSED) if it is unreadable or invalid."""
     try:
         content = text_files.read_bytes(path, 4 * MAX_BYTES)  # UTF-16 and UTF-32 need more bytes
     except text_files.TooLargeError:
-        raise bundle_error(f"{path} is larger than {MAX_BYTES} bytes, the limit for bundles") from None
+        raise bundle_error(f"{path} exceeds the bundle size limit of {MAX_BYTES} bytes") from None
     except OSError as error:
         raise bundle_error(f"{path} cannot be read: {error.strerror or error}") from None
     return parse_bundle(content, str(path))
 
 
 def parse_bundle(content: bytes, source: str = "the bundle") -> Bundle:
-    """Read a bundle and check its format, its digests, and that it holds no private data.
+    """Parse a bundle, and check that its format and digests are valid and that it contains no private data.
 
-    Raises BevelError(HANDOFF_REFUSED) with the reason. The message contains nothing of the bundle's content.
+    Raise BevelError(HANDOFF_REFUSED) otherwise. The message never quotes the bundle's content.
     """
     try:
         tree = read(_decode_public_text(content, source))
@@ -248,7 +253,7 @@ def parse_bundle(content: bytes, source: str = "the bundle") -> Bundle:
     if not isinstance(tree.data, Mapping) or tree.data.get("kind") != "Handoff":
         raise bundle_error(f"{source} is not a bundle: its `kind` is not Handoff")
     try:
-        # pydantic's strict JSON mode expects lists, and the parser gives tuples
+        # pydantic's strict JSON mode expects lists, but the parser returns tuples.
         bundle = Bundle.model_validate(map_leaves(tree.data, lambda leaf: leaf))
     except ValidationError as error:
         raise bundle_error(
@@ -259,11 +264,11 @@ def parse_bundle(content: bytes, source: str = "the bundle") -> Bundle:
 
 
 def check_bundle(bundle: Bundle, source: str = "the bundle") -> Bundle:
-    """Return the bundle if its digests are correct and it holds no private data. Raises BevelError(HANDOFF_REFUSED)."""
+    """Return the bundle if its digests match and it contains no private data, or raise BevelError(HANDOFF_REFUSED)."""
     private = []
     for item in bundle.items:
         if item.digest != item.sha256:
-            raise bundle_error(f"{source} was changed: the digest of {item.handoff} does not match its content")
+            raise bundle_error(f"{source} has been modified: the digest of {item.handoff} does not match its content")
         try:
             values = item.values()
         except ValueError as error:
@@ -275,7 +280,7 @@ def check_bundle(bundle: Bundle, source: str = "the bundle") -> Bundle:
     if private:
         raise bundle_error(f"{source} contains a private key", *private)
     if bundle.actual_digest() != bundle.digest:
-        raise bundle_error(f"{source} was changed: its digest does not match its content")
+        raise bundle_error(f"{source} has been modified: its digest does not match its content")
     return bundle
 
 
@@ -286,7 +291,7 @@ def _decode_public_text(content: bytes, source: str) -> str:
         raise bundle_error(f"{source} {error} (line {error.line})") from None
     encoded = text.encode(errors="replace")
     if len(encoded) > MAX_BYTES:
-        raise bundle_error(f"{source} is larger than {MAX_BYTES} bytes, the limit for bundles")
+        raise bundle_error(f"{source} exceeds the bundle size limit of {MAX_BYTES} bytes")
     private_kind = looks_private(encoded)
     if private_kind:
         raise bundle_error(f"{source} contains data that looks like {private_kind}")
@@ -294,12 +299,12 @@ def _decode_public_text(content: bytes, source: str) -> str:
 
 
 def bundle_error(message: str, *details: str, remedy: str | None = None) -> BevelError:
-    """Return the error for a bundle that is refused."""
+    """Return the error for a refused bundle."""
     return BevelError(Code.HANDOFF_REFUSED, f"{message}.", details=details, remedy=remedy)
 
 
 def declared_private(steps: Iterable[Step], handoff: HandoffStep) -> tuple[str, ...]:
-    """Return the data keys of a handoff's source object that the step which creates it declares private."""
+    """Return the data keys of a handoff's source object that are declared private by the step that creates it."""
     return tuple(
         key
         for step in steps
@@ -311,9 +316,9 @@ def declared_private(steps: Iterable[Step], handoff: HandoffStep) -> tuple[str, 
 
 
 def item_of(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> Item:
-    """Return the part of the source object that `step` may transfer, as an item.
+    """Build a bundle item from the part of the source object that `step` is allowed to transfer.
 
-    Raises BevelError(STEP_FAILED) in the same cases as a handoff, especially for private data.
+    Raise BevelError(STEP_FAILED) in the same cases as a direct handoff, in particular for private data.
     """
     private = tuple(private)
     material = extract(step, source, private)
@@ -328,7 +333,7 @@ def item_of(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> I
 
 
 def explain_misfit(step: HandoffStep, item: Item, private: Iterable[str] = ()) -> str | None:
-    """Return the reason why an item is not exactly what `step` may transfer, or None."""
+    """Return why an item does not exactly match what `step` is allowed to transfer, or None if it does."""
     if item.source.ref != step.source:
         return f"it comes from {item.source.kind} {item.source.namespace}/{item.source.name}"
     try:
@@ -341,7 +346,7 @@ def explain_misfit(step: HandoffStep, item: Item, private: Iterable[str] = ()) -
 
 
 def _read_raw_values(step: HandoffStep, source: Object, material: Material) -> dict[str, bytes]:
-    """Return the raw values by data key, reduced in the same way as by `extract`."""
+    """Return the raw values by data key, filtered the same way as in `extract`."""
     secret = source.get("kind") == "Secret"
     binary = set(source.get("binaryData") or ())
     if step.key is None:

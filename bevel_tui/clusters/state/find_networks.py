@@ -1,6 +1,6 @@
-"""Finds the networks of bevel-tui in the contexts of a kubeconfig, by their records. Only reads.
+"""Find bevel-tui networks by reading their records from the contexts in a kubeconfig. This module never writes.
 
-`plan.running.placement` decides which of the clusters with records belong together.
+`plan.running.placement` decides which of the clusters with records belong to the same network.
 """
 
 from __future__ import annotations
@@ -34,16 +34,17 @@ from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.tasks import gather_or_stop
 
-#: for one context to respond
+#: how long to wait for each context to respond
 _TIMEOUT_SECONDS = 10.0
 
 
 class FoundNetwork(NamedTuple):
-    """A network, with its records in each of its clusters that was found."""
+    """A network that was found, with its records from each cluster."""
 
     name: str
     sites: Sequence[NetworkSite]
-    #: why no command may use it: the user has named a copy or a former member, or two clusters compete for one place
+    #: the reason the network cannot be used: the user specified a copy or former member, or two clusters claim the same
+    #: name
     conflict: BevelError | None = None
 
     @property
@@ -53,25 +54,32 @@ class FoundNetwork(NamedTuple):
 
     @property
     def state(self) -> Literal["running", "stopped", "unrecorded"]:
-        """``unrecorded``: only the founding record is left, as after `destroy` of version 0.3 or earlier."""
+        """The network's state.
+
+        ``unrecorded`` means that only the founding record remains, as it does after `destroy` in version 0.3 or
+        earlier.
+        """
         if any(site.history.inventory for site in self.sites):
             return "running"
         return "stopped" if any(site.history.last_inventory for site in self.sites) else "unrecorded"
 
     @property
     def founding(self) -> Mapping[str, str]:
-        """The data of the founding record. Empty without one."""
+        """The data in the founding record, or an empty mapping if there is none."""
         return select_founding(site.history for site in self.sites)
 
     def has_several_operators(self) -> bool:
-        """Whether the clusters were deployed for different organizations (`--as`). Raises BevelError."""
+        """Return whether the clusters were deployed for different organizations (with `--as`). May raise BevelError."""
         texts = {site.history.last_inventory.get(NETWORK_KEY) for site in self.sites}
         networks = [parse_stored(text, source=f"the inventory of {self.name}") for text in texts if text]
         everybody = frozenset.intersection(*(_list_names(network) for network in networks)) if networks else frozenset()
         return len({everybody.intersection(managed_organizations(network)) for network in networks}) > 1
 
     def parse(self) -> Network:
-        """Return the last preset with the contexts of this machine. Raises BevelError if it cannot be read."""
+        """Return the last deployed preset, updated to use this machine's contexts.
+
+        Raise BevelError if it is unreadable.
+        """
         network = recall_network(self.name, [site.history for site in self.sites])
         clusters = []
         for cluster in network.clusters:
@@ -85,24 +93,24 @@ class FoundNetwork(NamedTuple):
 
 
 class NetworkSearch(NamedTuple):
-    """The networks that were found, and the reason for each context that could not be read."""
+    """The networks that were found, and the error for each context that could not be read."""
 
     networks: tuple[FoundNetwork, ...]
     failures: Mapping[str, str]
-    #: whether no context could be read
+    #: true if none of the contexts could be read
     is_blind: bool
-    #: the remedy for a context whose login has failed
+    #: the remedy to show if logging in to a context failed
     login_remedy: str | None = None
 
 
 async def find_networks(
     name: str | None, named_contexts: Sequence[str], kubeconfig: str | None, assigned: Collection[str] = ()
 ) -> NetworkSearch:
-    """Find the networks of this name (None: all) in the named contexts, or else in all of them.
+    """Find the networks called `name`, or all networks if it is None.
 
-    The other clusters of a network are also searched in the other contexts. `assigned` are the named contexts that the user
-    has given a place in the network (``CLUSTER=CONTEXT``). Raises BevelError for an unusable kubeconfig and for an unknown
-    context.
+    Search `named_contexts`, or every context if there are none. If a network has more clusters, the remaining contexts
+    are searched for those too. `assigned` lists the named contexts that the user mapped to a cluster with
+    ``CLUSTER=CONTEXT``. Raise BevelError if the kubeconfig is unusable or a context is unknown.
     """
     merged = contexts.read(kubeconfig)
     if not merged.contexts:
@@ -127,7 +135,7 @@ async def find_networks(
 
 
 async def find_all_sites(name: str, kubeconfig: str | None) -> list[NetworkSite]:
-    """Return a network's records in all contexts that respond. An unusable kubeconfig has none."""
+    """Return a network's records from every context that responds, or an empty list if the kubeconfig is unusable."""
     try:
         places = contexts.read(kubeconfig).list_choices()
     except BevelError:
@@ -144,7 +152,10 @@ def _list_names(network: Network) -> frozenset[str]:
 async def read_sites(
     places: Sequence[ContextChoice], name: str | None, kubeconfig: str | None
 ) -> tuple[list[NetworkSite], dict[ContextChoice, BevelError]]:
-    """Return the records of a network (None: of all networks) in these contexts, and the errors of the unreadable ones."""
+    """Return the network records found in the given contexts, and the error for each context that could not be read.
+
+    If `name` is None, the records of all networks are returned.
+    """
     sites: dict[ContextChoice, list[NetworkSite]] = {place: [] for place in places}
     failures: dict[ContextChoice, BevelError] = {}
 
@@ -171,11 +182,11 @@ async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str |
     async def read_histories() -> Mapping[str, StoredHistory]:
         if name is None:
             return group_records(await client.list("v1", "ConfigMap", HOME))
-        history = await read_history(client, name)  # this needs no permission to list
+        history = await read_history(client, name)  # this does not require list permission
         return {name: history} if history.inventory or history.founding else {}
 
     async def read_ahead() -> None:
-        """Prefetch what the command would otherwise spend a round trip on."""
+        """Prefetch the sandbox description, to save a round trip later."""
         if is_caching(client):
             with suppress(ApiError):
                 await client.get(SANDBOX_DESCRIPTION)
@@ -188,7 +199,7 @@ async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str |
 
 
 async def _read_uid(client: ClusterClient) -> str:
-    """Return the cluster's identity. Empty if the user may not read it."""
+    """Return the UID that identifies the cluster, or "" if the user is not allowed to read it."""
     try:
         return KubeObject(await client.get(cluster_identities.SYSTEM)).uid
     except ApiError as error:

@@ -1,9 +1,10 @@
-"""Marks for checks from inside the clusters that a run did not complete. The next run on any machine makes them.
+"""Record that the in-cluster checks are pending, so that the next run on any machine performs them after an
+interruption.
 
-A run with changes ends with checks of the connections between clusters. If it is interrupted before them, the next run
-has nothing to change and would not start pods. A run with changes therefore marks its inventories with an annotation,
-and removes the marks when the checks of every cluster have ended. One mark is sufficient. Its
-text says whether the first deployment's transaction is pending, too.
+A run that makes changes finishes by checking the connections between clusters. If it is interrupted before then, the
+next run has nothing to change and would not normally start any pods. To cover this, a run that makes changes annotates
+its inventories, and removes the annotations once every cluster has been checked. A single annotation is enough to
+trigger the checks. Its value also indicates whether the first deployment's transaction is pending.
 """
 
 from __future__ import annotations
@@ -17,18 +18,20 @@ from bevel_tui.clusters.state import inventory
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.tasks import gather_all
 
-#: maximum number of attempts to change an annotation if other clients change the object too
-_TRIES = 3
-AGAIN = "The last run stopped before the in-cluster checks. This run performs those checks, even though it changes nothing else."
+#: maximum number of attempts to update the annotation when other clients modify the object concurrently
+_MAX_ATTEMPTS = 3
+AGAIN = (
+    "The last run stopped before the in-cluster checks. This run performs them, even though there is nothing to change."
+)
 
 
 async def add_marks(accesses: Iterable[ConnectedCluster], network: str, what: str) -> None:
-    """Add the mark to existing inventories that have none. Raises ApiError."""
+    """Add the pending-checks annotation to each existing inventory that does not have it. May raise ApiError."""
     await gather_all(_set_mark(access, network, what) for access in accesses)
 
 
 async def remove_marks(accesses: Iterable[ConnectedCluster], network: str) -> None:
-    """Remove the mark. Errors are ignored, because they only cause additional checks in the next run."""
+    """Remove the pending-checks annotation. Errors are ignored, because at worst the next run repeats the checks."""
 
     async def remove(access: ConnectedCluster) -> None:
         with suppress(ApiError):
@@ -38,7 +41,7 @@ async def remove_marks(accesses: Iterable[ConnectedCluster], network: str) -> No
 
 
 async def _set_mark(access: ConnectedCluster, network: str, mark_text: str | None) -> None:
-    for attempts_left in reversed(range(_TRIES)):
+    for attempts_left in reversed(range(_MAX_ATTEMPTS)):
         stored_inventory = await access.client.get(inventory.ref(network))
         is_marked = inventory.OWED in KubeObject(stored_inventory).annotations
         if stored_inventory is None or is_marked == (mark_text is not None):

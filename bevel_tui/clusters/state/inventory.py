@@ -1,7 +1,7 @@
-"""Inventory of a network in each cluster: a ConfigMap in namespace ``bevel-tui``.
+"""Manage a network's inventory, a ConfigMap in the ``bevel-tui`` namespace of each cluster.
 
-It holds the applied Network, in which secrets are references. With it, every command works
-without the preset. It is written before any other change, and only if its content differs.
+The inventory holds the applied Network, with references in place of secrets, so that commands can work without the
+preset. It is written before any other change, and only if its content has changed.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from bevel_tui.records.labels import HOME, RESTORED, network_labels, object_name
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
 from bevel_tui.records.steps import ObjectRef
 
-#: maximum seconds to wait for the deletion of bevel-tui's namespace
+#: how many seconds to wait for bevel-tui's namespace to finish terminating
 GONE = 90.0
 
 ref = inventory_ref
@@ -35,9 +35,9 @@ __all__ = ["MATRIX", "NETWORK_KEY", "OWED", "TRANSACTION", "ref"]
 
 
 def document(network: str, text: str, plan: str, cluster: str, *, owed: str | None = None) -> MutableObject:
-    """Return the inventory as an object. `text` is the Network as YAML, `plan` the id of the plan.
+    """Build the inventory ConfigMap.
 
-    `owed` is the text of the mark for pending checks.
+    `text` is the Network as YAML, `plan` is the plan's ID, and `owed` is the value of the pending-checks annotation.
     """
     meta: MutableObject = {"name": object_name(network), "namespace": HOME, "labels": network_labels(network)}
     if owed is not None:
@@ -51,14 +51,15 @@ def document(network: str, text: str, plan: str, cluster: str, *, owed: str | No
 
 
 async def write(client: ClusterClient, wanted: MutableObject, *, replaces_labels: bool = False) -> bool:
-    """Store an inventory or another record. Return False if it exists with the same content. Raises ApiError."""
+    """Create or update an inventory or other record, and return whether it changed. May raise ApiError."""
     record = await client.get(ObjectRef("v1", "ConfigMap", wanted["metadata"]["name"], HOME))
     if record is None:
         await ensure_home(client)
         return await create_missing(client, wanted) or await write(client, wanted, replaces_labels=replaces_labels)
     if is_current(record, wanted["data"]):
         return False
-    record["data"], metadata = wanted["data"], record["metadata"]
+    record["data"] = wanted["data"]
+    metadata = record["metadata"]
     for mark in (RESTORED, MOVED_TO):
         get_mutable(metadata, "annotations").pop(mark, None)
     if replaces_labels:
@@ -72,29 +73,32 @@ async def write(client: ClusterClient, wanted: MutableObject, *, replaces_labels
 
 
 def is_current(record: Object | None, data: dict[str, str]) -> bool:
-    """Whether a ConfigMap has this data. A record from a backup is not current, even if its data is equal."""
+    """Return whether a ConfigMap already has the given data.
+
+    A record restored from a backup never counts as current.
+    """
     return record is not None and record.get("data") == data and not read_backup_time(record)
 
 
 async def read(client: ClusterClient, network: str) -> dict[str, str] | None:
-    """Return the data of an inventory, or None. Raises ApiError."""
+    """Return the data in a network's inventory, or None if there is no inventory. May raise ApiError."""
     record = await client.get(ref(network))
     return None if record is None else dict(KubeObject(record).data)
 
 
 async def remove(client: ClusterClient, network: str) -> bool:
-    """Delete an inventory. Return False if it did not exist. Raises ApiError."""
+    """Delete a network's inventory, and return whether it existed. May raise ApiError."""
     return await client.delete(ref(network))
 
 
 async def ensure_home(client: ClusterClient) -> None:
-    """Create bevel-tui's namespace if it does not exist.
+    """Create bevel-tui's namespace if it does not exist, first waiting for it to be deleted if it is terminating.
 
-    If it is being deleted, wait first. Raises ApiError or BevelError.
+    Raise BevelError if that wait times out, and ApiError if a request fails.
     """
     home = ObjectRef("v1", "Namespace", HOME)
     namespace = await client.get(home)
-    if is_being_deleted(namespace):  # a network was removed shortly before
+    if is_being_deleted(namespace):  # a network was destroyed recently
         try:
             async with asyncio.timeout(GONE):
                 await until_gone(client, home)

@@ -1,12 +1,13 @@
-"""Lock for a network in a cluster: only one run at a time may change it. A run takes the Lease only to make changes.
+"""Lock a network in a cluster with a Lease, so that only one run at a time can change it.
 
-The Lease lasts 60 s and is renewed every 15 s. The Lease of a run that died expires. If that run was on this machine,
-its process is known to have ended, and the next run need not wait.
+A run acquires the Lease only if it has changes to make. The Lease lasts 60 s and is renewed every 15 s, so it expires
+if the run dies. If the dead run was on this machine, the next run can see that its process has exited and does not have
+to wait.
 
-The times in a Lease come from the clock of its holder, which may differ from that of this machine. A Lease that is
-valid by this machine's clock is respected immediately. One that seems expired is first watched for its whole duration
-on the monotonic clock, and only taken over if it is not renewed (as in client-go's leader election). Different clocks
-thus never lead to two simultaneous runs.
+The timestamps in a Lease come from the holder's clock, which may differ from ours. A Lease that is valid by our clock
+is respected immediately. One that appears to have expired is watched for its full duration on the monotonic clock, and
+is taken over only if it is not renewed, as in client-go's leader election. Clock skew therefore never leads to two
+concurrent runs.
 """
 
 from __future__ import annotations
@@ -35,24 +36,24 @@ from bevel_tui.tasks import stop_tasks
 
 DURATION = 60
 RENEW = 15.0
-#: timeout in seconds for the deletion of the Lease
+#: timeout in seconds for deleting the Lease
 RELEASE = 10.0
-#: seconds between attempts while the cluster does not respond
+#: seconds between renewal attempts while the cluster is not responding
 AWAY = 2.0
-#: seconds between two reads of a Lease that seems expired
+#: seconds between reads of a Lease that appears to have expired
 READ_EVERY = 5.0
-#: maximum difference in seconds between clocks that both work with a cluster; with more, tokens and certificates fail
+#: the largest plausible clock skew in seconds; with any more, tokens and certificates would stop working
 SKEW = 3600.0
-#: attempts to take or delete a Lease that changes between the read and the write
-_TRIES = 3
+#: how many times to try acquiring or deleting a Lease that changes between the read and the write
+_MAX_ATTEMPTS = 3
 
 
 def _read_clock() -> float:
-    return time.time()  # looked up at each call, so that a virtual clock applies
+    return time.time()  # looked up on every call so that a virtual clock takes effect
 
 
 def build_identity(run: str) -> str:
-    """Return the identity of the holder: ``user@host:pid:run:place``. `place` identifies the machine of the process id."""
+    """Return this run's holder identity, ``user@host:pid:run:place``. `place` identifies the boot and PID namespace."""
     try:
         user = getpass.getuser()
     except (KeyError, OSError):
@@ -62,22 +63,22 @@ def build_identity(run: str) -> str:
 
 @functools.cache
 def _machine_id() -> str:
-    """Return an id of the machine's start and the PID namespace.
+    """Return an ID for the current boot and PID namespace.
 
-    Containers with equal host names have different processes.
+    The hostname is not enough, because containers can share one without seeing each other's processes.
     """
     try:
         boot = Path("/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
         return f"{boot.partition('-')[0]}-{Path('/proc/self/ns/pid').stat().st_ino}"
     except OSError:
-        return "host"  # this system has no such containers, so the host name is sufficient
+        return "host"  # this system has no PID namespaces, so the hostname is enough
 
 
 def is_dead(holder: str) -> bool:
-    """Whether the holder is a process of this machine that has ended."""
+    """Return whether the holder was a process on this machine and has exited."""
     user_and_host, _, remaining_fields = holder.partition(":")
     pid, _, remaining_fields = remaining_fields.partition(":")
-    place = remaining_fields.partition(":")[2]  # older versions did not write it
+    place = remaining_fields.partition(":")[2]  # empty in Leases written by older versions
     here = user_and_host.endswith(f"@{socket.gethostname()}") and place in ("", _machine_id())
     if not here or not pid.isdigit() or os.name != "posix":
         return False
@@ -91,14 +92,14 @@ def is_dead(holder: str) -> bool:
 
 
 class _LeaseView(KubeObject):
-    """A Lease. It is empty, and has no holder, if it does not exist."""
+    """A view of a Lease object. If the Lease does not exist, the view is empty and has no holder."""
 
     holder = JsonField(JsonView.text, "spec", "holderIdentity")
     since = JsonField(JsonView.text, "spec", "acquireTime")
 
     @property
     def is_unheld(self) -> bool:
-        """Whether it has no holder that may still run."""
+        """Whether the Lease has no holder, or its holder is known to have exited."""
         return not self.holder or is_dead(self.holder)
 
     @property
@@ -106,19 +107,22 @@ class _LeaseView(KubeObject):
         return float(self.spec.number("leaseDurationSeconds") or DURATION)
 
     def measure_age(self, now: float) -> float:
-        """Return the seconds since the last renewal. Negative if the holder's clock is ahead of this one."""
+        """Return the seconds since the last renewal.
+
+        The result can be negative if the holder's clock is ahead of ours.
+        """
         return now - (self.spec.time("renewTime") or self.spec.time("acquireTime") or 0.0)
 
 
 def lease_ref(network: str) -> ObjectRef:
-    """Return the reference of a network's Lease."""
+    """Return a reference to a network's Lease."""
     return ObjectRef("coordination.k8s.io/v1", "Lease", object_name(network), HOME)
 
 
 async def delete_dead_lease(client: ClusterClient, network: str, now: Callable[[], float] = _read_clock) -> None:
-    """Delete the Lease that an interrupted run left, if there is one. Raises ApiError.
+    """Delete a Lease left behind by an interrupted run, if there is one. May raise ApiError.
 
-    This function does not wait, so it only deletes a Lease that is expired with any possible clock difference.
+    This function does not wait, so it only treats a Lease as expired if no plausible clock skew could explain its age.
     """
     lease = _LeaseView(await client.get(lease_ref(network)))
     if lease and (lease.is_unheld or lease.measure_age(now()) > SKEW):
@@ -126,7 +130,10 @@ async def delete_dead_lease(client: ClusterClient, network: str, now: Callable[[
 
 
 async def _delete_unchanged(client: ClusterClient, network: str, lease: _LeaseView) -> bool:
-    """Delete a Lease. Return False if it has changed since it was read. A takeover keeps the uid. Raises ApiError."""
+    """Delete a Lease unless it has changed since it was read, and return False if it has. May raise ApiError.
+
+    This checks the resource version, because a takeover does not change the UID.
+    """
     with suppress_status(409):
         await client.delete(lease_ref(network), version=lease.resource_version)
         return True
@@ -134,17 +141,17 @@ async def _delete_unchanged(client: ClusterClient, network: str, lease: _LeaseVi
 
 
 async def is_held(client: ClusterClient, network: str) -> bool:
-    """Whether a run that may still be alive holds a network's Lease. Raises ApiError."""
+    """Return whether a network's Lease is held by a run that may still be alive. May raise ApiError."""
     lease = _LeaseView(await client.get(lease_ref(network)))
     return not lease.is_unheld and lease.measure_age(time.time()) <= lease.duration
 
 
 class Lease:
-    """The Lease of a network in one cluster. Call `acquire`, then `release`. It is renewed in between.
+    """A network's Lease in one cluster. It is renewed automatically between `acquire` and `release`.
 
-    `lost` is called if another run took the Lease, or if the cluster refused the renewal until the Lease expired. An
-    unreachable cluster does not count as a loss, because no run can change it meanwhile. `tell` gets the reason for a
-    wait.
+    `lost` is called if another run takes the Lease, or if the cluster keeps rejecting renewals until it expires. An
+    unreachable cluster does not count as a loss, because no other run can change it either. `tell` is called with an
+    explanation if acquiring the Lease involves a wait.
     """
 
     def __init__(
@@ -162,7 +169,7 @@ class Lease:
         self._client = client
         self._cluster = cluster
         self._network = network
-        self._me = build_identity(run)
+        self._identity = build_identity(run)
         self._lost = lost
         self._now = now
         self._ref = lease_ref(network)
@@ -171,22 +178,23 @@ class Lease:
 
     @property
     def held(self) -> bool:
-        """Whether the Lease was taken and, as far as known, is still held by this run."""
+        """Whether this run acquired the Lease and, as far as it knows, still holds it."""
         return self._held is not None
 
     async def acquire(self, turn: Callable[[], Awaitable[bool]] | None = None) -> str | None:
-        """Take the Lease. Return the previous holder if it was taken over. Raises BevelError(LEASE_HELD) or ApiError.
+        """Acquire the Lease, and return the previous holder if it was taken over.
 
-        `turn` is called just before the Lease is taken. It may wait, and returns whether the Lease is still needed.
+        `turn` is awaited just before acquiring the Lease, and returns whether it is still needed. Raise
+        BevelError(LEASE_HELD) if another run holds the Lease, and ApiError if a request fails.
         """
         await ensure_home(self._client)
         last_holder: str | None = None
-        for _ in range(_TRIES):
+        for _ in range(_MAX_ATTEMPTS):
             lease = await self._client.get(self._ref)
             last_holder = await self._find_dead_holder(_LeaseView(lease)) if lease is not None else last_holder
             if turn is not None and not await turn():
                 return None
-            with suppress_status(404, 409):  # another run changed or deleted the Lease: read it again
+            with suppress_status(404, 409):  # another run changed or deleted the Lease, so read it again
                 if lease is None:
                     self._held = await self._client.create(self._build_lease())
                 else:
@@ -195,16 +203,16 @@ class Lease:
                 self._renewing = asyncio.create_task(self._renew(), name=f"lease {self._cluster}")
                 self._renewing.add_done_callback(report_task_failure)
                 return last_holder
-        raise self._refused("someone", None)
+        raise self._make_held_error("someone", None)
 
     async def ours(self) -> bool:
-        """Read the Lease and return whether this run still holds it. Raises ApiError."""
-        return (await self._read()).holder == self._me
+        """Read the Lease and return whether this run still holds it. May raise ApiError."""
+        return (await self._read()).holder == self._identity
 
     async def release(self, within: float = RELEASE) -> None:
-        """Delete the Lease if this run still holds it. Raises no errors.
+        """Delete the Lease if this run still holds it, ignoring any errors.
 
-        If the cluster does not respond within `within` seconds, the Lease expires by itself.
+        If the cluster does not respond in `within` seconds, the Lease is left to expire.
         """
         await stop_tasks(self._renewing)
         self._renewing = None
@@ -213,38 +221,41 @@ class Lease:
         self._held = None
         with contextlib.suppress(ApiError, TimeoutError):
             async with asyncio.timeout(within):
-                for _ in range(_TRIES):  # the server may still carry out a renewal that was cancelled
+                for _ in range(_MAX_ATTEMPTS):  # the server may still apply a cancelled renewal
                     lease = await self._read()
-                    if lease.holder != self._me or await _delete_unchanged(self._client, self._network, lease):
+                    if lease.holder != self._identity or await _delete_unchanged(self._client, self._network, lease):
                         return
 
     async def _read(self) -> _LeaseView:
         return _LeaseView(await self._client.get(self._ref))
 
     async def _find_dead_holder(self, lease: _LeaseView) -> str | None:
-        """Return the previous holder if its run has ended. Raises BevelError(LEASE_HELD) if it still runs, or ApiError."""
+        """Return the previous holder once its run is known to be dead.
+
+        Raise BevelError(LEASE_HELD) if it is still running, and ApiError if a request fails.
+        """
         holder = lease.holder
-        lasts = lease.duration
+        lease_seconds = lease.duration
         if lease.is_unheld:
             return holder or None
-        if 0 <= lease.measure_age(self._now()) <= lasts:
-            raise self._refused(holder, lease.since)
+        if 0 <= lease.measure_age(self._now()) <= lease_seconds:
+            raise self._make_held_error(holder, lease.since)
         self._tell(
             f"The Lease held by {holder.partition(':')[0]} in cluster {self._cluster} has expired, but the clocks "
-            f"may be out of sync. bevel-tui will watch the Lease for {lasts:g} s before taking it over."
+            f"may be out of sync. bevel-tui will watch the Lease for {lease_seconds:g} s before taking it over."
         )
         loop = asyncio.get_running_loop()
-        end = loop.time() + lasts
+        end = loop.time() + lease_seconds
         while (seconds_left := end - loop.time()) > 0:
             await asyncio.sleep(min(READ_EVERY, seconds_left))
             current_lease = await self._read()
             if not current_lease:
                 return holder
             if current_lease.spec != lease.spec:
-                raise self._refused(current_lease.holder, current_lease.since)
+                raise self._make_held_error(current_lease.holder, current_lease.since)
         return holder
 
-    def _refused(self, holder: str, since: str | None) -> BevelError:
+    def _make_held_error(self, holder: str, since: str | None) -> BevelError:
         user_and_host = holder.partition(":")[0]
         when = f" since {since.partition('.')[0]}Z" if since else ""
         return BevelError(
@@ -256,7 +267,7 @@ class Lease:
     def _build_spec(self, *, transitions: int = 0) -> MutableObject:
         current_time = datetime.fromtimestamp(self._now(), UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
         return {
-            "holderIdentity": self._me,
+            "holderIdentity": self._identity,
             "leaseDurationSeconds": DURATION,
             "acquireTime": current_time,
             "renewTime": current_time,
@@ -276,17 +287,17 @@ class Lease:
             try:
                 lease = await self._client.get(self._ref)
                 holder = _LeaseView(lease).holder
-                if lease is None or holder != self._me:
+                if lease is None or holder != self._identity:
                     self._held = None
-                    self._lost(f"The Lease in cluster {self._cluster} now belongs to {holder or 'nobody'}.")
+                    self._lost(f"The Lease in cluster {self._cluster} is now held by {holder or 'nobody'}.")
                     return
                 lease["spec"]["renewTime"] = self._build_spec()["renewTime"]
                 self._held = await self._client.replace(lease)
                 renewed = asyncio.get_running_loop().time()
             except ApiError as error:
                 if not error.status:
-                    # The cluster does not respond, so no run can change it, and the other clusters continue. The Lease
-                    # is read again as soon as the cluster responds.
+                    # No run can change an unreachable cluster, so let the other clusters continue, and check the Lease
+                    # again as soon as this one responds.
                     pause = AWAY
                     continue
                 if asyncio.get_running_loop().time() - renewed > DURATION - RENEW:
@@ -298,9 +309,9 @@ class Lease:
 async def hold_network_leases(
     clusters: Mapping[str, ClusterClient], network: str, *, lost: Callable[[str], None]
 ) -> AsyncIterator[None]:
-    """Hold the network's Lease in each of these clusters. Raises BevelError(LEASE_HELD) or ApiError.
+    """Hold the network's Lease in each of the clusters, for commands that change several clusters outside a run.
 
-    This is for commands that change several clusters outside a run. `lost` gets the reason if a Lease is lost.
+    `lost` is called with the reason if a Lease is lost. May raise BevelError(LEASE_HELD) or ApiError.
     """
     async with contextlib.AsyncExitStack() as stack:
         run = secrets.token_hex(4)

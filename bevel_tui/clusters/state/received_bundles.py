@@ -1,8 +1,8 @@
-"""Bundles that this operator has imported. A run that waits for a bundle continues when it is imported.
+"""Store the bundles that this operator has imported. A run that is waiting for a bundle continues once it is imported.
 
-The content is stored in the operator's own clusters, where every machine of the operator finds it. Each network has one
-ConfigMap beside the inventory. New bundles are merged into it; for equal items the bundle that was created later wins.
-Like ledger data, the ConfigMap stays when a network is removed without its data.
+The content is stored in the operator's own clusters, so it is available from any of their machines. Each network has
+one ConfigMap next to its inventory. New bundles are merged into it, and the most recently created bundle wins if two
+contain the same item. Like ledger data, the ConfigMap is retained when a network is destroyed without purging its data.
 """
 
 from __future__ import annotations
@@ -22,20 +22,21 @@ from bevel_tui.records.labels import HOME, network_labels, object_name
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ObjectRef
 
-#: maximum bytes of all imported content of a network: a ConfigMap holds 1 MiB
+#: maximum total bytes of imported content per network; a ConfigMap is limited to 1 MiB
 MAX_STORED = 1_000_000
 
 
 def ref(network: str) -> ObjectRef:
-    """Return the reference of the ConfigMap."""
+    """Return a reference to the ConfigMap that holds a network's imported bundles."""
     return ObjectRef("v1", "ConfigMap", f"{object_name(network)}-handoff", HOME)
 
 
 @dataclass(slots=True)
 class ReceivedContent:
-    """Imported content: items by handoff, completed steps, and addresses by cluster, each with the time of its bundle.
+    """The merged content of imported bundles.
 
-    `memory` is the recorded state of the network, for operators whose organizations joined it later.
+    It consists of items by handoff, completed steps, and addresses by cluster, each with the creation time of its
+    bundle. `memory` is the network's recorded state, for operators whose organizations joined later.
     """
 
     items: dict[str, tuple[str, Item]] = field(default_factory=dict)
@@ -44,15 +45,15 @@ class ReceivedContent:
     memory: tuple[str, dict[str, str]] = ("", {})
 
     def source(self, step: HandoffStep) -> MutableObject | None:
-        """Return the imported part of a handoff's source object; None if no bundle contains it."""
+        """Return the imported part of a handoff's source object, or None if no bundle contained it."""
         if step.id not in self.items:
             return None
         _, item = self.items[step.id]
-        # after a change of the preset, an old id may have another meaning
+        # If the preset has changed, the same step ID may now refer to a different object.
         return item.as_object() if item.source.ref == step.source else None
 
     def when(self, handoff: str) -> str:
-        """Return the creation time of the bundle with this handoff."""
+        """Return the creation time of the bundle that contained a handoff."""
         return self.items[handoff][0]
 
     def address(self, fact: ClusterFact) -> str | None:
@@ -61,7 +62,7 @@ class ReceivedContent:
         return None if received_address is None else received_address[1]
 
     def add(self, bundle: Bundle) -> None:
-        """Add the content of a bundle. Content of a later bundle is kept."""
+        """Add a bundle's content, without overwriting anything that came from a newer bundle."""
         stamp = bundle.plain()["created"]
         for item in bundle.items:
             if item.handoff not in self.items or self.items[item.handoff][0] <= stamp:
@@ -75,7 +76,7 @@ class ReceivedContent:
             self.memory = (stamp, dict(bundle.memory))
 
     def merge(self, other: ReceivedContent) -> None:
-        """Add the content that another cluster stores."""
+        """Merge in the content stored in another cluster, preferring newer entries."""
         for handoff, (stamp, item) in other.items.items():
             if handoff not in self.items or self.items[handoff][0] < stamp:
                 self.items[handoff] = (stamp, item)
@@ -86,7 +87,7 @@ class ReceivedContent:
         self.memory = max(self.memory, other.memory, key=lambda one: one[0])
 
     def document(self, network: str) -> MutableObject:
-        """Return the ConfigMap. Raises BevelError(HANDOFF_REFUSED) if it would be too large."""
+        """Build the ConfigMap that stores this content. Raise BevelError(HANDOFF_REFUSED) if it would be too large."""
         data = {
             "items.json": _dump_json(
                 {k: {"created": stamp, "item": item.model_dump()} for k, (stamp, item) in self.items.items()}
@@ -114,7 +115,7 @@ def _dump_json(value: object) -> str:
 
 
 def parse_config_map(obj: Object | None) -> ReceivedContent:
-    """Read the ConfigMap. Missing or damaged content counts as not received."""
+    """Parse the ConfigMap of imported bundles. Missing or corrupt content is treated as not received."""
     data = KubeObject(obj).data
     received = ReceivedContent()
 
@@ -137,7 +138,7 @@ def parse_config_map(obj: Object | None) -> ReceivedContent:
 
 
 async def read(clients: Iterable[ClusterClient], network: str) -> ReceivedContent:
-    """Return the imported content of all clusters. Raises ApiError."""
+    """Return the imported content from all clusters, merged. May raise ApiError."""
     received = ReceivedContent()
     for client in clients:
         received.merge(parse_config_map(await client.get(ref(network))))
@@ -145,7 +146,10 @@ async def read(clients: Iterable[ClusterClient], network: str) -> ReceivedConten
 
 
 async def write(client: ClusterClient, network: str, bundle: Bundle) -> bool:
-    """Add a bundle to the content that a cluster stores. Return False if nothing changed. Raises ApiError, BevelError."""
+    """Merge a bundle into a cluster's stored content, and return whether it changed.
+
+    May raise ApiError or BevelError.
+    """
     config_map = await client.get(ref(network))
     received = parse_config_map(config_map)
     received.add(bundle)
@@ -162,12 +166,12 @@ async def write(client: ClusterClient, network: str, bundle: Bundle) -> bool:
 
 
 async def forget(client: ClusterClient, network: str) -> bool:
-    """Delete the imported content. Return False if there was none. Raises ApiError."""
+    """Delete a network's imported content, and return whether there was any. May raise ApiError."""
     return await client.delete(ref(network))
 
 
 class Inbox:
-    """Imported bundles in the clusters of a run. They are read again when the namespace changes."""
+    """The imported bundles in a run's clusters. They are reloaded whenever objects in the namespace change."""
 
     def __init__(self, clients: Iterable[ClusterClient] = (), network: str = "") -> None:
         self._clients = tuple(clients)
@@ -177,11 +181,14 @@ class Inbox:
         self.received = ReceivedContent()
 
     async def read(self) -> None:
-        """Read the content of all clusters. Raises ApiError."""
+        """Load the imported content from all clusters. May raise ApiError."""
         self.received = await read(self._clients, self._network)
 
     async def refresh(self, stamps: tuple[int, ...], *, anyway: bool) -> None:
-        """Read the content again if it may have changed since the last time. Raises ApiError."""
+        """Reload the content if `stamps` has changed since the last refresh, or if `anyway` is set.
+
+        May raise ApiError.
+        """
         async with self._lock:
             if anyway or stamps != self._seen:
                 await self.read()

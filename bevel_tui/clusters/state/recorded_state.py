@@ -1,11 +1,11 @@
-"""Recorded state of a network (`platforms.common.permanent_facts`), stored in its clusters.
+"""Store a network's recorded state (see `platforms.common.permanent_facts`) in its clusters.
 
-The state is in the ConfigMap ``bevel-tui-<network>.founding`` beside the inventory. Unlike the inventory, it stays when
-the network is removed without its data, because the remaining volumes, keys and genesis need it. It is only used while
-a genesis exists. Before that, every part of the preset can still change.
+The state lives in the ConfigMap ``bevel-tui-<network>.founding``, next to the inventory. Unlike the inventory, it is
+retained when the network is destroyed without purging its data, because the remaining volumes, keys and genesis depend
+on it. It is only used while a genesis exists. Until then, any part of the preset can still change.
 
-A network that was removed with its data kept is stopped. Its last inventory moves into this record, so that later decisions
-are those of the running network. The next deployment writes the record anew, without that part.
+A network that was destroyed without purging its data is called stopped. Its last inventory is moved into this record,
+so that later decisions are the same as for the running network. The next deployment rewrites the record without it.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ __all__ = ["LEAVING_KEY", "StoredHistory", "recall_network", "ref", "select_inve
 
 
 async def read_history(client: ClusterClient, network: str) -> StoredHistory:
-    """Return the stored data of a network in one cluster. Raises ApiError."""
+    """Return a network's inventory and founding record from one cluster. May raise ApiError."""
     return make_history(*await gather_all(map(client.get, (inventory.ref(network), ref(network)))))
 
 
@@ -47,10 +47,11 @@ def document(
     keys: Mapping[str, fingerprints.Fingerprint] | None = None,
     homes: Mapping[str, cluster_identities.Home] | None = None,
 ) -> MutableObject:
-    """Return the ConfigMap for a past. It has no network label, because that label selects the inventories.
+    """Build the ConfigMap for a network's recorded state.
 
-    A label for each organization with keys tells diagnosis about them, which reads no values of ConfigMaps. `keys` are
-    the fingerprints of the organizations, and `homes` the identities of the clusters.
+    It does not have the network label, which is used to select inventories. It does have a label for each organization
+    with keys, because diagnosis needs that information but does not read ConfigMap values. `keys` holds the
+    organizations' fingerprints, and `homes` the clusters' identities.
     """
     data = to_data(past) | cluster_identities.format_homes(homes or {})
     if keys:
@@ -66,12 +67,12 @@ def document(
 
 
 async def write_config_map(client: ClusterClient, wanted: MutableObject) -> bool:
-    """Like `inventory.write`. The labels are replaced, because they name the organizations that have keys."""
+    """Write the record like `inventory.write`, but replace its labels, which list the organizations that have keys."""
     return await inventory.write(client, wanted, replaces_labels=True)
 
 
 async def keep_inventory(access: ConnectedCluster, network: str, data: Mapping[str, str]) -> None:
-    """Store the data of the last inventory in the founding record, if there is one. Raises ApiError."""
+    """Copy the last inventory's data into the founding record, if that record exists. May raise ApiError."""
     record = await access.client.get(ref(network))
     if record is None or not data:
         return
@@ -82,5 +83,5 @@ async def keep_inventory(access: ConnectedCluster, network: str, data: Mapping[s
 
 
 async def forget(client: ClusterClient, network: str) -> bool:
-    """Delete the ConfigMap of a network whose data is deleted. Raises ApiError."""
+    """Delete a purged network's founding record, and return whether it existed. May raise ApiError."""
     return await client.delete(ref(network))

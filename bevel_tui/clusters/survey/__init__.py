@@ -1,1 +1,1 @@
-"""Survey before a deployment: contexts, clusters, permissions, and the local machine."""
+"""Pre-deployment checks of contexts, clusters, permissions and the local machine."""

@@ -1,7 +1,8 @@
-"""The charts for `bevel-tui doctor`: whether a deployment to real clusters would find them, and with which content.
+"""Chart checks for `bevel-tui doctor`: whether a real deployment would find its charts, and whether they are
+unmodified.
 
-A version proves nothing, because Bevel has changed charts without a new version. Each chart is therefore read and
-compared with Bevel's release. A source that the user names may have other content, as long as the patches fit.
+Bevel has changed charts without bumping their versions, so each chart is read and compared with the Bevel release.
+Charts from a user-specified source may differ, as long as the patches still apply.
 """
 
 from __future__ import annotations
@@ -23,8 +24,8 @@ from bevel_tui.tasks import gather_all
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class _Need:
-    """A chart, and the patches of a release that installs it. `origin` is ``ledger`` or ``gateways``."""
+class _RequiredChart:
+    """A required chart, and the patches that a release applies to it. `origin` is ``ledger`` or ``gateways``."""
 
     origin: str
     name: str
@@ -40,13 +41,16 @@ async def check_charts(
     online: bool = True,
     progress: Callable[[str], None] | None = None,
 ) -> list[Answer]:
-    """Check the charts that `network` needs, or else all ledger charts. The two sources are those of the command line."""
+    """Check the charts that `network` needs, or all ledger charts if it is None.
+
+    `charts` and `gateway_charts` are the sources given on the command line.
+    """
     preset = Charts() if network is None else network.charts
     locator = ChartLocator()
     if progress is not None:
         locator.report = progress
     try:
-        needs = _list_needs(network)
+        needs = _list_required_charts(network)
         sources = {
             "ledger": parse(charts) if charts else preset.ledger,
             "gateways": parse(gateway_charts) if gateway_charts else preset.gateways,
@@ -66,24 +70,29 @@ async def check_charts(
     return answers
 
 
-def _list_needs(network: Network | None) -> list[_Need]:
-    """Raises BevelError if the network has no plan."""
+def _list_required_charts(network: Network | None) -> list[_RequiredChart]:
+    """Return the charts that the network needs, or all ledger charts. Raise BevelError if the plan cannot be built."""
     if network is None:
-        return [_Need("ledger", name, pin.version) for name, pin in bevel_release.load_release().charts.items()]
+        return [
+            _RequiredChart("ledger", name, pin.version) for name, pin in bevel_release.load_release().charts.items()
+        ]
     releases = [step for step in build(network).steps if isinstance(step, ReleaseStep) and step.managed]
-    return sorted({_Need(step.origin, step.chart, step.chart_version, step.patches) for step in releases})
+    return sorted({_RequiredChart(step.origin, step.chart, step.chart_version, step.patches) for step in releases})
 
 
 async def _check_source(
-    locator: ChartLocator, source: ChartSource | None, needs: Sequence[_Need], *, are_required: bool
+    locator: ChartLocator, source: ChartSource | None, needs: Sequence[_RequiredChart], *, are_required: bool
 ) -> list[Answer]:
-    """Return an answer for each kind of result. Without `are_required`, nobody knows yet which of the charts are needed."""
+    """Check charts against one source, and return the results grouped by outcome.
+
+    `are_required` is false if there is no preset, in which case it is not known which of the charts will be needed.
+    """
     release = bevel_release.load_release()
     origin = needs[0].origin
     errors: dict[str, BevelError] = {}
     changed: set[str] = set()
 
-    async def check(need: _Need) -> None:
+    async def check(need: _RequiredChart) -> None:
         try:
             chart = await locator.find(need.name, need.version, source or "public")
             corrected_content(chart, need.patches)
@@ -100,11 +109,11 @@ async def _check_source(
     good = sorted(names - changed - errors.keys())
     if good:
         listed = ", ".join(good) if are_required else f"{len(good)} of {len(names)} charts"
-        summary = f"as in Bevel {release.tag}: {listed}" if origin == "ledger" else f"available: {listed}"
+        summary = f"same as Bevel {release.tag}: {listed}" if origin == "ledger" else f"available: {listed}"
         answers.append(answer(status="ok", summary=summary))
     changed = changed - errors.keys()
     if changed:
-        summary = f"the content differs from Bevel {release.tag}: {', '.join(sorted(changed))}"
+        summary = f"different from Bevel {release.tag}: {', '.join(sorted(changed))}"
         remedy = (
             "Unless you changed these charts on purpose, remove --charts or charts.ledger to use the default source."
         )
@@ -114,7 +123,7 @@ async def _check_source(
 
 
 def _describe_errors(origin: str, errors: dict[str, BevelError], charts: int, *, is_fatal: bool) -> list[Answer]:
-    """Return one answer for each reason. `errors` are by chart, and `charts` is the number of the checked ones."""
+    """Return one result for each distinct error. `errors` is keyed by chart, and `charts` is the number checked."""
     names_by_reason: dict[str, list[str]] = {}
     for name, error in sorted(errors.items()):
         names_by_reason.setdefault("; ".join(error.details) or error.message, []).append(name)

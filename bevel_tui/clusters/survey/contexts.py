@@ -1,7 +1,7 @@
-"""Survey of all contexts of a kubeconfig. Each row is updated as soon as its cluster responds.
+"""Survey the contexts in a kubeconfig, updating each row as soon as its cluster responds.
 
-The clusters are queried in parallel. One that does not respond only uses its own timeout and becomes a row with the
-cause. The survey changes no cluster. Data that may not be read is listed as unread and is not an error.
+Clusters are queried in parallel, so an unresponsive one does not delay the others, and its row shows the cause. The
+survey is read-only. Data that the user is not allowed to read is listed as unread rather than treated as an error.
 """
 
 from __future__ import annotations
@@ -40,15 +40,15 @@ from bevel_tui.records.survey import SurveyRow
 from bevel_tui.records.text.shell import in_context, quoted
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
-#: timeouts in seconds for the version of a cluster, and then for all other data
+#: timeouts in seconds for the cluster's version, and then for all other data
 BUDGET = 3.0
 REST = 6.0
-#: maximum number of contexts queried in parallel; more would slow each other down
+#: maximum number of contexts to query in parallel; with more, the queries slow each other down
 AT_ONCE = 24
 #: name prefix of bevel-tui's inventories
 _INVENTORY = "bevel-tui-"
 
-#: permissions for a deployment into any namespace; `deploy` reviews those of the plan
+#: the permissions needed to deploy into any namespace; `deploy` itself checks only those that the plan needs
 NEEDS = tuple(
     Permission(None, group, resource, verb)
     for group, resources, verbs in (
@@ -70,7 +70,7 @@ Connect = Callable[[Kubeconfig, str], Awaitable[KubeClient]]
 
 
 def list_rows(kubeconfig: Kubeconfig) -> tuple[SurveyRow, ...]:
-    """Return a row for every context, in the order of the files, before any query. No I/O."""
+    """Return an initial row for every context, in kubeconfig order, without performing any I/O."""
     return tuple(_new_row(kubeconfig, context) for context in kubeconfig.contexts)
 
 
@@ -92,11 +92,11 @@ async def survey_contexts(
     connect: Connect | None = None,
     budget: float = BUDGET,
 ) -> AsyncGenerator[SurveyRow, None]:
-    """Yield the rows of these contexts (default: all) several times each, as data arrives. Ends when all are complete.
+    """Survey the given contexts (all by default), yielding each row whenever it is updated, until all are complete.
 
     Closing the generator early cancels all queries.
     """
-    # takes at least 0.3 s; in a thread, so that the caller can draw the screen meanwhile
+    # This import takes at least 0.3 s, so run it in a thread to let the caller draw the screen.
     await asyncio.to_thread(import_module, "bevel_tui.clusters.kube.official_client")
     rows = [_new_row(kubeconfig, c) for c in kubeconfig.contexts if contexts is None or c.name in set(contexts)]
     queue: asyncio.Queue[SurveyRow] = asyncio.Queue()
@@ -121,7 +121,9 @@ async def survey_contexts(
 
 
 def _merge_row(rows_by_context: dict[str, SurveyRow], row: SurveyRow) -> list[SurveyRow]:
-    """Return the row, and the changed rows of other contexts of the same cluster. Each lists the others."""
+    """Store an updated row, cross-reference it with other contexts for the same cluster, and return the rows that
+    changed.
+    """
     rows_by_context[row.context] = row
     if not row.uid:
         return [row]
@@ -140,11 +142,11 @@ async def _connect_client(kubeconfig: Kubeconfig, context: str) -> KubeClient:
 
 
 async def _survey_context(
-    kubeconfig: Kubeconfig, row: SurveyRow, tell: Callable[[SurveyRow], None], connect: Connect, budget: float
+    kubeconfig: Kubeconfig, row: SurveyRow, report: Callable[[SurveyRow], None], connect: Connect, budget: float
 ) -> None:
     user = JsonView(kubeconfig.entries.get(("users", row.user)))
     row = replace(row, state="asking", has_plugin=uses_plugin(user))
-    tell(row)
+    report(row)
     client: KubeClient | None = None
     try:
         async with logins.time_limit(budget):
@@ -152,22 +154,22 @@ async def _survey_context(
             started = time.monotonic()
             version = str((await client.version()).get("gitVersion") or "")
         row = replace(row, state="reachable", version=version, seconds=time.monotonic() - started)
-        tell(row)
-        tell(await _read_details(client, row))
+        report(row)
+        report(await _read_details(client, row))
     except TimeoutError:
-        tell(_mark_dead(row, f"no response within {budget:g} s", REMEDY[Code.CLUSTER_UNREACHABLE]))
+        report(_mark_dead(row, f"no response within {budget:g} s", REMEDY[Code.CLUSTER_UNREACHABLE]))
     except ApiError as error:
-        tell(_mark_refused(row, error))
+        report(_mark_api_error(row, error))
     except BevelError as error:
-        tell(_mark_unusable(row, error))
-    except Exception as error:  # an error in one entry must not affect the others
-        tell(_mark_dead(row, *report_bug(error)))
+        report(_mark_unusable(row, error))
+    except Exception as error:  # an error in one context must not affect the others
+        report(_mark_dead(row, *report_bug(error)))
     finally:
         if client is not None:
             await client.close()
 
 
-def _mark_refused(row: SurveyRow, error: ApiError) -> SurveyRow:
+def _mark_api_error(row: SurveyRow, error: ApiError) -> SurveyRow:
     if error.login is not None:
         return _mark_unusable(row, error.login)
     if error.state == "untrusted":
@@ -187,49 +189,52 @@ def _mark_unusable(row: SurveyRow, error: BevelError) -> SurveyRow:
 
 
 def _mark_dead(row: SurveyRow, cause: str, remedy: str) -> SurveyRow:
-    """Return a row with the cause of a failure. The remedy names the context, so that its command can be pasted."""
+    """Return the row marked as failed.
+
+    The context name is inserted into the remedy, so its command is ready to paste.
+    """
     cause_line = " ".join(cause.split())
     remedy = remedy.replace("--context NAME", f"--context {quoted(row.context)}")
     return replace(row, state="dead", cause=cause_line[:300], remedy=remedy, complete=True)
 
 
 async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
-    """Query everything except the version, in parallel. Data that is refused or late is listed in `unread`."""
+    """Query everything except the version in parallel. Queries that fail or time out are listed in `unread`."""
     unread: list[str] = []
     objects: dict[str, list[Object] | None] = {}
 
-    async def asked(what: str, question: Awaitable[Any]) -> Any:
+    async def try_query(what: str, query: Awaitable[Any]) -> Any:
         try:
             async with asyncio.timeout(REST):
-                return await question
+                return await query
         except ApiError as error:
             if error.status != 404:
                 unread.append(f"{what}: {'not allowed' if error.status == 403 else error.message}")
         except TimeoutError:
-            unread.append(f"{what}: no response in time")
+            unread.append(f"{what}: request timed out")
         return None
 
     async def list_objects(what: str, kind: str, namespace: str | None = None) -> None:
-        objects[kind] = await asked(what, client.list(KINDS[kind], kind, namespace))
+        objects[kind] = await try_query(what, client.list(KINDS[kind], kind, namespace))
 
-    system, apis, rights, description, inventories, *_ = await gather_or_stop(
-        asked("namespace kube-system", client.get(SYSTEM)),
-        asked("API groups", client.request("GET", "/apis")),
-        asked("rights", find_missing_rights(client, NEEDS)),
-        asked("optional", client.get(SANDBOX_DESCRIPTION)),
-        asked("optional", client.list("v1", "ConfigMap", HOME)),
+    system, apis, missing_permissions, description, inventories, *_ = await gather_or_stop(
+        try_query("namespace kube-system", client.get(SYSTEM)),
+        try_query("API groups", client.request("GET", "/apis")),
+        try_query("permissions", find_missing_rights(client, NEEDS)),
+        try_query("optional", client.get(SANDBOX_DESCRIPTION)),
+        try_query("optional", client.list("v1", "ConfigMap", HOME)),
         list_objects("nodes", "Node"),
         list_objects("StorageClasses", "StorageClass"),
         list_objects("Services", "Service"),
         list_objects("Deployments", "Deployment"),
-        list_objects("optional", "Pod", "kube-system"),  # all pods would take too long in large clusters
+        list_objects("optional", "Pod", "kube-system"),  # listing all pods would be too slow in large clusters
         list_objects("optional", "PersistentVolume"),
     )
     nodes = objects["Node"]
     services = objects["Service"]
     deployments = objects["Deployment"]
     groups = [group.text("name") for group in JsonView(apis).parts("groups")]
-    gateways = await asked("Gateways", client.list(GATEWAY_API, "Gateway")) if GATEWAY_GROUP in groups else None
+    gateways = await try_query("Gateways", client.list(GATEWAY_API, "Gateway")) if GATEWAY_GROUP in groups else None
     if METALLB_GROUP in groups:
         await list_objects("optional", "IPAddressPool")
     provider = providers.detect_provider(row.version, client.server, nodes or (), groups)
@@ -240,7 +245,7 @@ async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
         complete=True,
         provider=provider,
         uid=KubeObject(system).uid,
-        missing_rights=None if rights is None else describe_needs(rights),
+        missing_rights=None if missing_permissions is None else describe_needs(missing_permissions),
         gateways=None if services is None else providers.find_gateways(services, gateways or ()),
         external_dns=None if deployments is None else any(map(providers.is_external_dns, deployments)),
         networks=tuple(sorted(_list_networks(inventories))),
@@ -257,7 +262,7 @@ def _has_simulated_balancer(description: Object | None) -> bool:
 
 
 def _add_checks(row: SurveyRow, facts: ClusterFacts) -> SurveyRow:
-    """Add what the checks of a deployment would say about a network with the default class and a gateway."""
+    """Add the results that a deployment's checks would give for a network with a gateway and the default StorageClass."""
     balancer = check_load_balancer(facts)
     problems = (check_ip_family(facts), check_storage(facts), balancer.problem)
     return replace(

@@ -1,7 +1,8 @@
-"""Checks of the local machine for `bevel-tui doctor`: whether it can run a deployment at all.
+"""Check whether this machine can run a deployment, for `bevel-tui doctor`.
 
-Each function checks one topic and raises no errors. The checks contact no cluster, and write only to the cache
-of charts. Only the checks of DNS resolvers and chart sources use the network, and the caller can turn them off.
+Each function checks one topic and reports problems instead of raising them. The checks never contact a cluster, and
+write only to the chart cache. Only the DNS resolver and chart source checks use the network, and the caller can disable
+them.
 """
 
 from __future__ import annotations
@@ -32,11 +33,11 @@ from bevel_tui.records.survey import Answer
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_all, gather_or_stop
 
-#: packages whose versions a bug report needs
+#: packages whose versions are useful in a bug report
 PACKAGES = ("textual", "rich", "kubernetes", "pydantic", "dnspython", "questionary", "helm-python-sdk")
-#: timeout in seconds for one query to a resolver
+#: timeout in seconds for each resolver query
 PATIENCE = 5.0
-#: smallest supported terminal
+#: the smallest supported terminal size
 COLUMNS = 80
 LINES = 24
 
@@ -51,7 +52,7 @@ async def examine_machine(
     progress: Callable[[str], None] | None = None,
     environ: Mapping[str, str] | None = None,
 ) -> list[Answer]:
-    """Return all answers in the order of the topics. With `online=False`, no resolver and no chart source is queried."""
+    """Run all checks and return the results, ordered by topic. With `online=False`, no network requests are made."""
     env = os.environ if environ is None else environ
     answers = [
         *list_versions(),
@@ -78,17 +79,17 @@ def list_versions() -> Iterator[Answer]:
 
 
 def check_defaults(today: date) -> Answer:
-    """Tell whether the versions that a new network gets were reviewed within six months."""
+    """Check that the default versions for new networks were reviewed within the last six months."""
     unreviewed = list_unreviewed_defaults(today)
     if not unreviewed:
-        return _ok("program", "default versions", "reviewed within six months")
+        return _ok("program", "default versions", "reviewed in the last six months")
     summary = f"not reviewed since {max(unreviewed.values())}: {', '.join(unreviewed)}"
-    remedy = "Upgrade bevel-tui, or read the advisories of these programs and set platform.version."
+    remedy = "Upgrade bevel-tui, or check these projects' security advisories and set platform.version."
     return _warn("program", "default versions", summary, remedy)
 
 
 async def check_helm(environ: Mapping[str, str]) -> list[Answer]:
-    """Return the Helm driver that a deployment would use."""
+    """Check that Helm is available, and report which driver a deployment would use."""
     try:
         driver = await choose(environ=environ)
     except BevelError as error:
@@ -104,14 +105,14 @@ def check_kubeconfigs(explicit: str | None, environ: Mapping[str, str]) -> Itera
         yield _fail("kubeconfig", explicit or "files", error.message, error.remedy)
         return
     if not kubeconfig.contexts:
-        yield _warn("kubeconfig", "contexts", "no context was found", advise_missing_kubeconfig())
+        yield _warn("kubeconfig", "contexts", "no contexts found", advise_missing_kubeconfig())
         return
     for file in kubeconfig.files:
         yield _check_file(file)
     count = len(kubeconfig.contexts)
     yield _ok("kubeconfig", "contexts", "1 context" if count == 1 else f"{count} contexts")
-    yield from _find_refused_contexts(kubeconfig)
-    yield from _find_hidden_contexts(kubeconfig)
+    yield from _check_context_entries(kubeconfig)
+    yield from _check_shadowed_contexts(kubeconfig)
     for context in kubeconfig.contexts:
         if context.insecure:
             summary = "insecure-skip-tls-verify: the identity of the API server is not verified"
@@ -123,8 +124,8 @@ def check_kubeconfigs(explicit: str | None, environ: Mapping[str, str]) -> Itera
     yield from _check_load_balancers(kubeconfig, environ)
 
 
-def _find_refused_contexts(kubeconfig: Kubeconfig) -> Iterator[Answer]:
-    """Yield the contexts that kubectl and Helm cannot use. Only the files are checked."""
+def _check_context_entries(kubeconfig: Kubeconfig) -> Iterator[Answer]:
+    """Report the contexts that kubectl and Helm cannot use, based only on the kubeconfig files."""
     refusals: dict[str, BevelError] = {}
     for context in kubeconfig.contexts:
         try:
@@ -136,8 +137,8 @@ def _find_refused_contexts(kubeconfig: Kubeconfig) -> Iterator[Answer]:
         yield answer("kubeconfig", name, error.message.rstrip(".").removeprefix(f"The context {name!r} "), error.remedy)
 
 
-def _find_hidden_contexts(kubeconfig: Kubeconfig) -> Iterator[Answer]:
-    """Yield the contexts that change because an earlier file of $KUBECONFIG has entries with the same names."""
+def _check_shadowed_contexts(kubeconfig: Kubeconfig) -> Iterator[Answer]:
+    """Report the contexts that are shadowed by entries with the same names in an earlier $KUBECONFIG file."""
     for context in kubeconfig.hidden:
         kind = context.section.removesuffix("s")
         summary = (
@@ -148,13 +149,13 @@ def _find_hidden_contexts(kubeconfig: Kubeconfig) -> Iterator[Answer]:
 
 
 def _check_certificates(kubeconfig: Kubeconfig) -> Iterator[Answer]:
-    """Yield client certificates that have expired or will expire soon."""
+    """Report client certificates that have expired or will expire soon."""
     for name, user in kubeconfig.users.items():
         try:
             inline = user.get("client-certificate-data")
             pem = base64.b64decode(inline) if inline else Path(user["client-certificate"]).read_bytes()
         except (KeyError, OSError, ValueError):
-            continue  # there is no certificate, or the connection reports the error
+            continue  # there is no certificate, or the error will be reported on connecting
         problem = check_client_certificate(pem, datetime.now(UTC))
         if problem:
             answer = _fail if problem.severity == "error" else _warn
@@ -171,29 +172,32 @@ def _check_file(path: Path) -> Answer:
 
 
 def _check_plugins(kubeconfig: Kubeconfig, environ: Mapping[str, str]) -> Iterator[Answer]:
-    """Check that the programs of the users' ``exec`` sections (client.authentication.k8s.io) are installed, each once."""
+    """Check that each credential plugin in the users' ``exec`` sections (client.authentication.k8s.io) is installed."""
     checked_commands: set[str] = set()
     for name, user in kubeconfig.users.items():
         command = user.value("exec", "command")
         if not uses_plugin(user) or command is None or command in checked_commands:
             continue
         checked_commands.add(command)
-        program_path = shutil.which(command, path=environ.get("PATH"))
-        if program_path is None:
+        executable = shutil.which(command, path=environ.get("PATH"))
+        if executable is None:
             hint = " ".join((user.text("exec", "installHint") or f"Install {command} and put it on PATH.").split())
             summary = f"user {name} logs in with this plugin, which is not on PATH"
             yield _fail("kubeconfig", f"exec {command}", summary, hint)
         else:
-            yield _ok("kubeconfig", f"exec {command}", program_path)
+            yield _ok("kubeconfig", f"exec {command}", executable)
 
 
 def _check_load_balancers(kubeconfig: Kubeconfig, environ: Mapping[str, str]) -> Iterator[Answer]:
-    """Check what local clusters need before a gateway gets an address. Networks within one cluster need no gateway."""
+    """Check the load balancer support that gateways need on kind and minikube.
+
+    Single-cluster networks need no gateway.
+    """
     names = [context.name for context in kubeconfig.contexts]
     if any(name.startswith("kind-") for name in names):
-        program_path = shutil.which("cloud-provider-kind", path=environ.get("PATH"))
-        if program_path:
-            yield _ok("kubeconfig", "kind load balancer", f"{program_path}, which must be running")
+        executable = shutil.which("cloud-provider-kind", path=environ.get("PATH"))
+        if executable:
+            yield _ok("kubeconfig", "kind load balancer", f"{executable}, which must be running")
         else:
             remedy = "For a multi-cluster network, use `bevel-tui deploy --local`, or run cloud-provider-kind. A single cluster needs neither."
             yield _warn("kubeconfig", "kind load balancer", "cloud-provider-kind is not on PATH", remedy)
@@ -202,37 +206,37 @@ def _check_load_balancers(kubeconfig: Kubeconfig, environ: Mapping[str, str]) ->
 
 
 def check_terminal(environ: Mapping[str, str]) -> Iterator[Answer]:
-    """Check size, type and character encoding of the terminal."""
+    """Check the terminal's size, type and character encoding."""
     size = shutil.get_terminal_size((COLUMNS, LINES))
     remedy = f"The full-screen interface needs at least {COLUMNS}x{LINES}. In a smaller terminal, use `bevel-tui setup --plain`."
     is_large = size.columns >= COLUMNS and size.lines >= LINES
-    yield _judge_terminal("size", f"{size.columns}x{size.lines}", remedy, is_fit=is_large)
+    yield _make_terminal_result("size", f"{size.columns}x{size.lines}", remedy, is_ok=is_large)
     term = environ.get("TERM", "")
     remedy = "The full-screen interface needs a terminal that supports cursor movement. In this terminal, use `bevel-tui setup --plain`."
     moves_cursor = term.lower() not in ("", "dumb", "unknown") or sys.platform == "win32"
-    yield _judge_terminal("TERM", term or "not set", remedy, is_fit=moves_cursor)
+    yield _make_terminal_result("TERM", term or "not set", remedy, is_ok=moves_cursor)
     encoding = (sys.stdout.encoding or "").lower().replace("-", "")
-    remedy = "Set a UTF-8 locale, such as LANG=C.UTF-8. Until then, letters are shown instead of symbols."
-    yield _judge_terminal("characters", encoding or "unknown", remedy, is_fit=encoding == "utf8")
+    remedy = "Set a UTF-8 locale, such as LANG=C.UTF-8. Otherwise, letters are shown instead of symbols."
+    yield _make_terminal_result("characters", encoding or "unknown", remedy, is_ok=encoding == "utf8")
 
 
-def _judge_terminal(subject: str, summary: str, remedy: str, *, is_fit: bool) -> Answer:
-    return _ok("terminal", subject, summary) if is_fit else _warn("terminal", subject, summary, remedy)
+def _make_terminal_result(subject: str, summary: str, remedy: str, *, is_ok: bool) -> Answer:
+    return _ok("terminal", subject, summary) if is_ok else _warn("terminal", subject, summary, remedy)
 
 
 def check_folders() -> Iterator[Answer]:
-    """Check that the folders for journals of runs and for charts are writable."""
+    """Check that the folders for run journals and charts are writable."""
     for name, folder in (("runs", locations.runs()), ("charts", locations.charts())):
         existing_parent = next(parent for parent in (folder, *folder.parents) if parent.exists())
         if os.access(existing_parent, os.W_OK | os.X_OK):
             yield _ok("folders", name, str(folder))
         else:
             remedy = "Set XDG_STATE_HOME and XDG_CACHE_HOME to folders that you can write to."
-            yield _warn("folders", name, f"{existing_parent} cannot be written", remedy)
+            yield _warn("folders", name, f"{existing_parent} is not writable", remedy)
 
 
 async def check_resolvers(online: bool) -> list[Answer]:
-    """Check each of the system's DNS resolvers with a query for the root's name servers."""
+    """Check each of the system's DNS resolvers by querying it for the root name servers."""
     import dns.asyncquery
     import dns.exception
     import dns.message

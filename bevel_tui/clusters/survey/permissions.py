@@ -1,7 +1,7 @@
-"""Check of permissions before a deployment changes a cluster, with SelfSubjectAccessReviews in parallel.
+"""Check permissions before a deployment changes a cluster, using parallel SelfSubjectAccessReviews.
 
-Bevel discovers a missing permission only in the middle of a deployment. This module lists all missing permissions at
-once, with a Role that the cluster's owner can apply.
+Bevel only discovers a missing permission in the middle of a deployment. This module finds all missing permissions up
+front, so that they can be reported with a Role for the cluster's owner to apply.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.tasks import gather_or_stop
 
 #: number of parallel reviews per cluster
-_AT_ONCE = 8
+_MAX_CONCURRENT_REVIEWS = 8
 
 
 async def find_missing_rights(client: ClusterClient, needs: Iterable[Permission]) -> tuple[Permission, ...]:
-    """Return the needs that are not allowed, sorted. Raises ApiError if the server does not respond.
+    """Return the required permissions that the user does not have, sorted. Raise ApiError if a review fails.
 
-    The first review checks whether the user may do everything, which is true for most users.
+    As a shortcut, the first review checks whether the user has full access, which most users do.
     """
     sorted_needs = sorted(set(needs), key=lambda n: (n.namespace or "", n.group, n.resource, n.verb))
     if not sorted_needs or await _is_allowed(client, Permission(None, "*", "*", "*")):
@@ -33,14 +33,14 @@ async def find_missing_rights(client: ClusterClient, needs: Iterable[Permission]
 
 
 async def _select_denied(client: ClusterClient, needs: list[Permission]) -> tuple[Permission, ...]:
-    limit = asyncio.Semaphore(_AT_ONCE)
+    limit = asyncio.Semaphore(_MAX_CONCURRENT_REVIEWS)
 
-    async def ask(need: Permission) -> bool:
+    async def check(need: Permission) -> bool:
         async with limit:
             return await _is_allowed(client, need)
 
-    answers = await gather_or_stop(*map(ask, needs))
-    return tuple(need for need, is_allowed in zip(needs, answers, strict=True) if not is_allowed)
+    results = await gather_or_stop(*map(check, needs))
+    return tuple(need for need, is_allowed in zip(needs, results, strict=True) if not is_allowed)
 
 
 async def _is_allowed(client: ClusterClient, need: Permission) -> bool:
@@ -48,5 +48,5 @@ async def _is_allowed(client: ClusterClient, need: Permission) -> bool:
     if need.namespace is not None:
         attributes["namespace"] = need.namespace
     review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview", "metadata": {}}
-    answer = await client.create({**review, "spec": {"resourceAttributes": attributes}})
-    return KubeObject(answer).status.flag("allowed")
+    response = await client.create({**review, "spec": {"resourceAttributes": attributes}})
+    return KubeObject(response).status.flag("allowed")

@@ -1,7 +1,8 @@
-"""Detection of a cluster's provider and its gateways. The functions perform no I/O.
+"""Detect a cluster's provider and gateways, without performing any I/O.
 
-The rules use gitVersion suffixes and node labels that EKS, AKS, GKE, DOKS, OpenShift, kind, minikube and k3s set
-themselves. The providerID of nodes is only used if these are missing, because it only shows who owns the machines.
+Detection relies on the gitVersion suffixes and node labels that EKS, AKS, GKE, DOKS, OpenShift, kind, minikube and k3s
+set. A node's providerID is only a fallback, because it identifies who owns the machine rather than who runs the
+cluster.
 """
 
 from __future__ import annotations
@@ -47,7 +48,10 @@ _GATEWAY_NAMES: Mapping[str, Literal["haproxy", "ambassador", "istio"]] = {
 
 
 def detect_provider(version: str, server: str, nodes: Sequence[Object], groups: Iterable[str]) -> Provider:
-    """Return the provider of the cluster; `plain` if none is detected. `version` and `server` also tell it without nodes."""
+    """Return the cluster's provider, or `plain` if none is detected.
+
+    `version` and `server` help if `nodes` is empty.
+    """
     if "config.openshift.io" in set(groups):
         return "OpenShift"
     views = [KubeObject(node) for node in nodes]
@@ -68,9 +72,9 @@ def detect_provider(version: str, server: str, nodes: Sequence[Object], groups: 
 
 
 def find_gateways(services: Sequence[Object], gateways: Sequence[Object] = ()) -> tuple[FoundGateway, ...]:
-    """Return the Gateways, and the other gateways by the labels of their charts.
+    """Return the cluster's Gateway API Gateways, plus other gateways recognized by their charts' labels.
 
-    Services that are not reachable from outside are ignored.
+    Services that are not exposed outside the cluster are ignored.
     """
     installed = []
     for gateway in map(KubeObject, gateways):
@@ -93,17 +97,19 @@ def _detect_gateway(service: KubeService) -> Literal["haproxy", "ambassador", "i
 
 
 def service_address(service: KubeService) -> str:
-    """Return the external address or host name of a Service; empty if it has none."""
+    """Return a Service's external IP address or hostname, or "" if it has none."""
     return next(iter(balancer_addresses(service)), "")
 
 
 def is_external_dns(deployment: Object) -> bool:
-    """Whether a Deployment is external-dns, by the label of its chart or by its name."""
+    """Return whether a Deployment is external-dns, based on its chart's label or its name."""
     deployment = KubeObject(deployment)
     return "external-dns" in (deployment.labels.get("app.kubernetes.io/name"), deployment.name)
 
 
 def sum_capacity(nodes: Sequence[Object]) -> tuple[float, int]:
-    """Return the allocatable capacity of all nodes: cores and bytes."""
-    offers = [node.status.mapping("allocatable") for node in map(KubeObject, nodes)]
-    return sum(number(o.get("cpu")) or 0.0 for o in offers), int(sum(number(o.get("memory")) or 0 for o in offers))
+    """Return the total allocatable CPU (in cores) and memory (in bytes) of the nodes."""
+    allocatables = [node.status.mapping("allocatable") for node in map(KubeObject, nodes)]
+    cpu = sum(number(allocatable.get("cpu")) or 0.0 for allocatable in allocatables)
+    memory = sum(number(allocatable.get("memory")) or 0 for allocatable in allocatables)
+    return cpu, int(memory)
