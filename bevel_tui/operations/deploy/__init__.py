@@ -1,4 +1,5 @@
-"""Deployment, check and removal of a plan. The package emits events and never prints, so that every view shows the same run.
+"""Deploy, check and remove networks. This package emits events and never prints, so every view shows the same run.
 
-A run begins in `entry_points`. `deploy_network` and `destroy_network` show its three parts: observe, decide, execute.
+Runs start in `entry_points`. See `deploy_network` and `destroy_network` for the three phases of a run: observe, decide
+and execute.
 """

@@ -1,4 +1,4 @@
-"""What a deployment tells the user before its first change."""
+"""The notices that a deployment shows before it makes its first change."""
 
 from __future__ import annotations
 
@@ -19,44 +19,44 @@ from bevel_tui.records.steps import Step
 
 
 def announce_steps(run: Run, proposal: Proposal) -> None:
-    """Send RunStarted with all steps, and say what the run leaves in place. Downloads of charts are reported from now on."""
-    run.started(_add_further_steps(run, proposal), helm=run.tools.driver.name)
+    """Emit RunStarted with all steps, warn about anything the run leaves in place, and start reporting chart downloads."""
+    run.started(_register_extra_steps(run, proposal), helm=run.tools.driver.name)
     run.emit_notices(Notice(level="warning", text=text) for text in loss_gate.describe_kept(proposal.refusals))
-    if isinstance(run.tools.charts, ReleaseCharts):  # a program may have given the run other charts
+    if isinstance(run.tools.charts, ReleaseCharts):  # API callers can supply their own chart provider
         run.tools.charts.report_to(lambda text: run.emit(Notice(text=text)))
 
 
-def _add_further_steps(run: Run, proposal: Proposal) -> tuple[Step, ...]:
-    """Let the run know the removals and the final checks, which the plan lacks. Return all steps that it carries out."""
+def _register_extra_steps(run: Run, proposal: Proposal) -> tuple[Step, ...]:
+    """Register the removals and final checks, which are not in the plan, and return all steps to execute."""
     steps = run.select_steps(proposal.plan.steps)
-    further_steps = (*proposal.removed, *final_check_steps(steps))
-    run.progress.steps.update({step.id: step for step in further_steps})
-    return (*steps, *further_steps)
+    extra_steps = (*proposal.removed, *final_check_steps(steps))
+    run.progress.steps.update({step.id: step for step in extra_steps})
+    return (*steps, *extra_steps)
 
 
 def announce_decisions(run: Run, proposal: Proposal) -> None:
-    """Let the run adopt the complete proposal, and name the placeholder charts."""
+    """Make the completed proposal the run's current one, and report any placeholder charts."""
     run.emit.hide(list_kept_secrets(proposal.decisions))
     run.adopt(proposal)
     if proposal.decisions or proposal.error is None:
-        _add_further_steps(run, proposal)
-    if not run.progress.results:  # otherwise the gateways are installed, and the charts were named before that
-        _name_placeholders(run, proposal)
+        _register_extra_steps(run, proposal)
+    if not run.progress.results:  # if there are results, the gateway phase has already reported them
+        _report_placeholders(run, proposal)
 
 
-def _name_placeholders(run: Run, proposal: Proposal) -> None:
+def _report_placeholders(run: Run, proposal: Proposal) -> None:
     decided = pair_releases(proposal.plan.steps, proposal.decisions)
     placeholders = [step for step, decision in decided if decision.located and decision.located.is_placeholder]
     if not placeholders:
         return
-    text = f"bevel-tui uses placeholder charts for: {', '.join(sorted({step.chart for step in placeholders}))}."
+    text = f"Using placeholder charts for: {', '.join(sorted({step.chart for step in placeholders}))}."
     if any(step.origin == "ledger" for step in placeholders):
-        text += " New rehearsals use Bevel's charts after `bevel-tui doctor` has downloaded them."
+        text += " Run `bevel-tui doctor` to download Bevel's charts for future rehearsals."
     run.emit(Notice(text=text))
 
 
 def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
-    """Send a notice for each effect."""
+    """Emit a notice for each effect."""
     for effect in effects:
         level: Literal["info", "warning"] = "info" if effect.kind == "note" else "warning"
         code = effect.code or None
@@ -64,32 +64,32 @@ def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
 
 
 def announce_effects(run: Run, proposal: Proposal) -> None:
-    """Say what happens to a network that exists, and which corrections it still lacks afterwards."""
+    """Report how the run affects an existing network, and which corrections will still be available afterwards."""
     decided = pair_releases(proposal.plan.steps, proposal.decisions)
     has_releases = any(step.organization is not None and decision.records for step, decision in decided)
-    if proposal.former_state is None and not has_releases:  # a network without records may still run
+    if proposal.former_state is None and not has_releases:  # a network can be running without any records
         return
-    # without records, an effect also states who has access, which is no news if nothing changes
+    # Without records, the effects also list who has access, which is just noise if nothing changes.
     if proposal.running.has_records or any(map(may_change, proposal.decisions.values())):
         emit_effects(run, proposal.effects)
     corrections = list_available_corrections(proposal.decisions)
     if corrections:
         security = sum(correction.is_security for correction in corrections)
         text = (
-            f"Corrections are available for this network: {len(corrections)}, {security} of them for security. "
+            f"Corrections available for this network: {len(corrections)} ({security} security-related). "
             "`plan --diff` lists them, and `deploy --corrections` applies them."
         )
         run.emit(Notice(level="warning" if security else "info", text=text, code="corrections-available"))
 
 
 def announce_network_changes(run: Run, proposal: Proposal) -> None:
-    """Name the clusters that are given up, and a network that another program deployed."""
+    """Report the clusters that are being dropped, and the adoption of a network that another tool deployed."""
     for name, organizations in list_forgotten_clusters(proposal).items():
         text = (
-            f"The network continues without cluster {name} and {', '.join(organizations)}. Everything that is running "
+            f"The network continues without cluster {name} and {', '.join(organizations)}. Everything running "
             f"there is left in place."
         )
         run.emit(Notice(text=text))
-    is_from_others = any(organization.state != "new" for organization in proposal.network.organizations)
-    if is_from_others and not all(stored.inventory for stored in proposal.running.records.values()):
+    is_adopted = any(organization.state != "new" for organization in proposal.network.organizations)
+    if is_adopted and not all(stored.inventory for stored in proposal.running.records.values()):
         run.emit(Notice(text=f"bevel-tui now manages network {proposal.plan.network_name}."))

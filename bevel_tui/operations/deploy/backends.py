@@ -1,4 +1,7 @@
-"""Backends of a run: connections, Helm, charts and probes. Tests and other programs can replace them."""
+"""The backends that a run uses: cluster connections, Helm, charts and probes.
+
+Tests and API callers can replace them.
+"""
 
 from __future__ import annotations
 
@@ -21,10 +24,10 @@ if TYPE_CHECKING:
 
 
 def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ReleaseCharts:
-    """Return the charts of a run.
+    """Return the chart provider for a run.
 
-    They come from the sources of the command line or the preset. Otherwise real clusters get the default sources, and
-    simulated clusters get cached charts or placeholders. Raises BevelError(USAGE).
+    Chart sources set on the command line or in the preset take precedence. Otherwise, real clusters use the default
+    sources, and simulated clusters use cached charts or placeholders. Raises BevelError(USAGE).
     """
     from bevel_tui.clusters.helm.chart_sources import parse
     from bevel_tui.clusters.helm.release_charts import ReleaseCharts
@@ -46,7 +49,7 @@ async def _choose_driver(options: RunOptions, environ: Mapping[str, str]) -> Hel
     return GuardedDriver(await choose(options.helm, environ=environ))
 
 
-def _make_reach(network: Network, options: RunOptions) -> Reachability:
+def _make_reachability(network: Network, options: RunOptions) -> Reachability:
     from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 
     return LiveReachability(network, options)
@@ -62,13 +65,14 @@ async def _read_members(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Backends:
-    """Factories for the backends, by default the real ones. Each is called once per run and may raise BevelError.
+    """Factories for a run's backends, which default to the real implementations.
 
-    `driver` gets the environment for Helm's processes, which does not contain the preset's secrets.
+    Each factory is called once per run and may raise BevelError. `driver` receives the environment for Helm processes,
+    with the preset's secrets removed.
     """
 
     connect: Connect = connect_client
     driver: Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]] = _choose_driver
     charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = choose_charts
-    reach: Callable[[Network, RunOptions], Reachability] = _make_reach
+    reach: Callable[[Network, RunOptions], Reachability] = _make_reachability
     members: MemberSource = _read_members

@@ -1,7 +1,7 @@
-"""Build and push the images of the user's own code, before a deployment changes anything.
+"""Build and push images of the user's own code before a deployment changes anything.
 
-The user's builder does the work, with its own logins, certificates and cache. An image that runs already is not built again, so an
-unchanged preset needs no builder.
+The build runs in the user's image builder, with its existing logins, certificates and cache. Images that are already
+running are not rebuilt, so redeploying an unchanged preset does not require a builder.
 """
 
 from __future__ import annotations
@@ -36,35 +36,34 @@ from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.preset_problem import printable
 
 BUILDERS = ("docker", "podman", "buildah")
-#: the environment variable with the builder to use
+#: The environment variable that selects the builder.
 BUILDER_VARIABLE = "BEVEL_TUI_BUILDER"
-#: `Notice.code`: a simulated cluster does not run the user's code
+#: The `Notice.code` for the notice that a simulated cluster does not run the user's code.
 CODE_NOT_RUN = "code-not-run"
-#: the last lines of a builder's output that an error shows
+#: How many trailing lines of the builder's output an error shows.
 _SHOWN_LINES = 25
-#: seconds within which a builder must say that it works
-_PATIENCE = 30
-#: seconds for which a built server must keep running
-_TRIAL = 5
-#: the line with which BuildKit, or else podman, buildah or Docker's earlier builder, begins a step
+#: The timeout for quick builder commands, such as `info`.
+_TIMEOUT_SECONDS = 30
+#: How long a freshly built server must stay up to pass the trial.
+_TRIAL_SECONDS = 5
+#: Matches the line that starts a build step, in BuildKit's format or that of podman, buildah and Docker's legacy
+#: builder.
 _STEP = re.compile(r"#\d+ (\[[^]]*\d+/\d+\] .*)|((?:\[\d+/\d+\] )?step \d+.*)", re.IGNORECASE)
 
 
 def read_versions(network: Network) -> Network:
-    """Return the network with the versions of its source folders. Raises BevelError."""
+    """Return the network with the versions of its source directories filled in. Raises BevelError."""
     sources = platform(network.platform.type).sources()
     return network if sources is None else sources.read_versions(network)
 
 
 async def build_images(run: Run, running: Running) -> None:
-    """Build and push each image that no cluster runs yet. Raises BevelError."""
+    """Build and push each image that is not yet running in any cluster. Raises BevelError."""
     sources = platform(run.network.platform.type).sources()
     for build in sources.list_builds(run.network) if sources else ():
         clusters = [run.clusters[name] for name in dict(build.deployments)]
         if all(access.simulation is not None for access in clusters):
-            text = (
-                f"The sandbox neither builds nor runs your code. It only simulates the deployment of {build.subject}."
-            )
+            text = f"The sandbox does not build or run your code. It only simulates the deployment of {build.subject}."
             run.emit(Notice(text=text, code=CODE_NOT_RUN))
         elif not await evaluate(partial(_is_running, build), running, run.clusters):
             with _report_as_step(run, build) as report:
@@ -73,9 +72,9 @@ async def build_images(run: Run, running: Running) -> None:
 
 @contextmanager
 def _report_as_step(run: Run, build: ImageBuild) -> Iterator[Callable[[str], None]]:
-    """Show a build as a step of its first cluster. Yields the function that says what the step waits for."""
+    """Report a build as a step in its first cluster, and yield a function that reports what the step is waiting for."""
     cluster = build.deployments[0][0]
-    began = time.monotonic()
+    started = time.monotonic()
     step = f"{cluster}/image of {build.subject}"
     outcome: StepOutcome = "cancelled"
     reason = None
@@ -88,29 +87,29 @@ def _report_as_step(run: Run, build: ImageBuild) -> Iterator[Callable[[str], Non
         reason = error.message
         raise
     finally:
-        took = time.monotonic() - began
+        took = time.monotonic() - started
         run.emit(StepFinished(step=step, kind="image", cluster=cluster, outcome=outcome, duration=took, reason=reason))
 
 
 async def _build_image(run: Run, running: Running, build: ImageBuild, report: Callable[[str], None]) -> None:
     environment = environment_without_secrets(run.plan.steps)
     clusters = [run.clusters[name] for name in dict(build.deployments)]
-    # the local registry has no TLS, and a program named docker may be podman
+    # Use the local network's engine: its registry has no TLS, and a binary named docker may really be podman.
     local = find_by_context(clusters[0].context)
     builder = local.engine if local else await choose_builder(build, environment)
     architecture = await evaluate(partial(_find_architecture, build), running, run.clusters)
     report(f"{builder} to build it for {architecture}")
     await build_and_push(build, builder, architecture, environment, report)
     run.emit(Notice(text=f"Pushed {build.image}"))
-    # stated variables may be secrets, or name services that only the cluster has
+    # Skip the trial if the preset sets variables, because they may be secrets or refer to in-cluster services.
     has_variables = any(read_stated_variables(run.network, access.name, "chaincode") for access in clusters)
     if build.trial_variables and not has_variables:
-        report("a trial start of the image")
+        report("a test run of the image")
         await try_image(build, builder, environment)
 
 
 def _is_running(build: ImageBuild, running: Running) -> bool:
-    """Whether a ready Deployment proves that the registry has the image."""
+    """Return whether a ready Deployment uses the image, which proves that it is in the registry."""
     for name, ref in build.deployments:
         deployment = running.get(name, ref)
         if deployment is None or judge_readiness("Deployment", deployment).state != "ready":
@@ -121,7 +120,7 @@ def _is_running(build: ImageBuild, running: Running) -> bool:
 
 
 def _find_architecture(build: ImageBuild, running: Running) -> str:
-    """Return the architecture of most nodes. It is amd64 for users who may not list nodes."""
+    """Return the most common node architecture, or amd64 if the user is not allowed to list nodes."""
     nodes = [
         KubeObject(node) for name in dict(build.deployments) for node in running.list_if_allowed(name, "v1", "Node")
     ]
@@ -130,20 +129,23 @@ def _find_architecture(build: ImageBuild, running: Running) -> str:
 
 
 async def choose_builder(build: ImageBuild, environment: Mapping[str, str]) -> str:
-    """Return the first builder that works: docker is often installed without a running daemon. Raises BevelError(USAGE)."""
+    """Return the first image builder that works, or raise BevelError(USAGE) if none does.
+
+    Each builder is tested, because docker is often installed without a running daemon.
+    """
     chosen = os.environ.get(BUILDER_VARIABLE)
     reasons = []
     for builder in (chosen,) if chosen else BUILDERS:
         if shutil.which(builder) is None:
             reasons.append(f"{builder}: not found on the PATH")
             continue
-        code, lines = await _run_builder([builder, "info"], environment, _PATIENCE)
+        code, lines = await _run_builder([builder, "info"], environment, _TIMEOUT_SECONDS)
         if code == 0:
             return builder
         reasons.append(f"{builder}: {lines[-1] if lines else f'exit code {code}'}")
     raise BevelError(
         Code.USAGE,
-        f"No image builder works on this machine, so {build.subject} cannot be built.",
+        f"Cannot build {build.subject}: no working image builder was found on this machine.",
         details=tuple(reasons),
         remedy="Install or start docker, podman or buildah. The clusters are unchanged.",
     )
@@ -156,12 +158,15 @@ async def build_and_push(
     environment: Mapping[str, str],
     report: Callable[[str], None] = lambda _: None,
 ) -> None:
-    """`report` gets each step when it begins. Raises BevelError(BUILD_FAILED) with the end of the builder's output."""
+    """Build an image and push it to its registry, calling `report` at the start of each build step.
+
+    Raises BevelError(BUILD_FAILED) with the last lines of the builder's output.
+    """
     reported_steps: set[str] = set()
 
     def report_step(line: str) -> None:
         match = _STEP.match(line)
-        if match and line not in reported_steps:  # BuildKit repeats steps that run side by side
+        if match and line not in reported_steps:  # BuildKit prints concurrent steps repeatedly
             reported_steps.add(line)
             report(printable((match[1] or match[2]).strip(), 100))
 
@@ -174,43 +179,47 @@ async def build_and_push(
         raise BevelError(Code.BUILD_FAILED, f"{builder} could not build {build.subject}.", details=tuple(lines))
     report(f"the push of {build.image}")
     is_local = any(build.image.startswith(f"{local.registry}/") for local in list_local_networks())
-    options = ["--tls-verify=false"] if is_local and builder != "docker" else []  # docker does so for loopback
+    options = (
+        ["--tls-verify=false"] if is_local and builder != "docker" else []
+    )  # docker already skips TLS for loopback
     code, lines = await _run_builder([builder, "push", *options, build.image], environment)
     if code:
         raise BevelError(
             Code.BUILD_FAILED,
             f"{builder} could not push {build.image}.",
             details=tuple(lines),
-            remedy=f"The clusters are unchanged. Check the registry's name, and log in: {builder} login {build.image.partition('/')[0]}",
+            remedy=f"The clusters are unchanged. Check the registry name and log in: {builder} login {build.image.partition('/')[0]}",
         )
 
 
 async def try_image(build: ImageBuild, builder: str, environment: Mapping[str, str]) -> None:
-    """Start the image without a network. Raises BevelError(BUILD_FAILED) if it exits.
+    """Start the image with networking disabled, and raise BevelError(BUILD_FAILED) if it exits.
 
-    Nothing is proved if the builder cannot start it, as with buildah or another architecture.
+    The trial is skipped if the builder cannot start the image, as with buildah or an image for another architecture.
     """
     name = f"bevel-tui-trial-{secrets.token_hex(4)}"
     options = ["--detach", f"--name={name}", "--network=none", "--cap-drop=ALL", "--pull=never"]
     options += [f"--env={variable}" for variable in build.trial_variables]
     try:
-        code, lines = await _run_builder([builder, "run", *options, build.image], environment, _PATIENCE)
-        if code or any("platform" in line for line in lines):  # both builders warn of another architecture
+        code, lines = await _run_builder([builder, "run", *options, build.image], environment, _TIMEOUT_SECONDS)
+        if code or any("platform" in line for line in lines):  # docker and podman both warn about a platform mismatch
             return
-        code, exit_codes = await _run_builder([builder, "wait", name], environment, _TRIAL)
+        code, exit_codes = await _run_builder([builder, "wait", name], environment, _TRIAL_SECONDS)
         if code or not exit_codes:
             return
-        _, lines = await _run_builder([builder, "logs", name], environment, _PATIENCE)
+        _, lines = await _run_builder([builder, "logs", name], environment, _TIMEOUT_SECONDS)
         raise BevelError(
             Code.BUILD_FAILED,
             f"The image of {build.subject} does not run as a server: it exits with code {exit_codes[-1]}.",
             details=tuple(lines),
-            remedy="The clusters are unchanged. Correct the code. If it needs variables or services of the cluster, "
-            "set its `env` in the preset; bevel-tui then skips this trial.",
+            remedy="The clusters are unchanged. Fix the code. If it needs environment variables or in-cluster services, "
+            "set its `env` in the preset; bevel-tui then skips this test.",
         )
     finally:
-        await _run_builder([builder, "kill", name], environment, _PATIENCE)  # podman's removal would wait ten seconds
-        await _run_builder([builder, "rm", "--force", "--volumes", name], environment, _PATIENCE)
+        await _run_builder(
+            [builder, "kill", name], environment, _TIMEOUT_SECONDS
+        )  # otherwise `podman rm` waits ten seconds
+        await _run_builder([builder, "rm", "--force", "--volumes", name], environment, _TIMEOUT_SECONDS)
 
 
 async def _run_builder(
@@ -219,7 +228,7 @@ async def _run_builder(
     limit: float | None = None,
     on_line: Callable[[str], None] | None = None,
 ) -> tuple[int, list[str]]:
-    """Return the exit code and the last lines of the output. Cancellation ends the process."""
+    """Run a builder command and return its exit code and last lines of output. Cancellation terminates the process."""
     try:
         code, output, _ = await run_child(command, environment, limit=limit, merged=True, on_line=on_line)
     except TimeoutError:

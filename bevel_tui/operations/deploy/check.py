@@ -1,6 +1,6 @@
-"""Reachability checks of a plan, without a deployment. Pods that are started for the checks are deleted afterwards.
+"""Run a plan's reachability checks without deploying it. Any pods started for the checks are deleted afterwards.
 
-A cluster that cannot be read does not prevent the checks of the others.
+If one cluster cannot be read, the others are still checked.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from bevel_tui.records.text.shell import kubectl
 
 
 async def check_network(run: Run) -> bool:
-    """Connect to the clusters and run the checks of all clusters in parallel, each once. Raises BevelError."""
+    """Connect to the clusters and check them all in parallel, in a single pass. Raises BevelError."""
     opened = await run.cancel.unless_stopped(_open_clusters(run))
     if opened is None:
         return False
@@ -32,14 +32,14 @@ async def check_network(run: Run) -> bool:
     refusals = await run.cancel.unless_stopped(list_failed_checks(run.proposal, run.clusters)) or []
     reach = run.backends.reach(run.network, run.options)
     by_id = {step.id: step for step in steps}
-    ours = (step.id for step in steps if step.managed and step.cluster in run.clusters)
-    asking = CheckSettings(
+    managed_ids = (step.id for step in steps if step.managed and step.cluster in run.clusters)
+    settings = CheckSettings(
         reach=reach,
         plan=run.plan,
         emit=run.emit,
         cancel=run.cancel,
         hosts=run.progress.hosts,
-        rounds=CheckRounds(ours, platform(run.network.platform.type).checks().common),
+        rounds=CheckRounds(managed_ids, platform(run.network.platform.type).checks().common),
         retry=run.options.retry,
         together=True,
         here=run.options.vantage != "clusters",
@@ -58,7 +58,7 @@ async def check_network(run: Run) -> bool:
                 return await ask_elsewhere(reach, any_access, step, run.emit)
             if own_access is None:
                 return await _check_unreadable_cluster(run, reach, access, step, cluster_errors[step.cluster])
-            result = await run_checks(asking, access, step)
+            result = await run_checks(settings, access, step)
             return _report_refusals(run, step, refusals) or result
 
     tasks = [Task(step.id, budget=run.options.budget("check")) for step in steps]
@@ -67,7 +67,7 @@ async def check_network(run: Run) -> bool:
 
 
 def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> Result | None:
-    """Report what blocks a deployment in the step's cluster. Return None if nothing does."""
+    """Report the problems that would block a deployment in the step's cluster. Return None if there are none."""
     results = [result for result in refusals if result.cluster == step.cluster]
     for result in results:
         run.emit(CheckDone(step=step.id, result=result))
@@ -77,7 +77,7 @@ def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> 
 async def _check_unreadable_cluster(
     run: Run, reach: Reachability, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
 ) -> Result:
-    """Run the checks from outside for a managed cluster that cannot be read. Raises ApiError."""
+    """Report that a managed cluster cannot be read, and check it from the outside instead. Raises ApiError."""
     result = CheckResult(
         id="cluster-api",
         category="gateway",
@@ -96,20 +96,23 @@ async def _check_unreadable_cluster(
 
 
 async def _open_clusters(run: Run) -> tuple[list[CheckStep], dict[str, BevelError]]:
-    """Return the check steps, and the errors of clusters that cannot be used. Raises BevelError."""
-    names = {step.cluster for step in _check_steps(run) if step.managed}.difference(run.options.forget_clusters)
+    """Connect to the clusters, and return the check steps and an error for each unusable cluster. Raises BevelError."""
+    names = {step.cluster for step in _list_check_steps(run) if step.managed}.difference(run.options.forget_clusters)
     run.clusters, errors = await connect_some(run.preset, names, run.options.kubeconfig, run.backends.connect)
     run.adopt(
         await make_partial_proposal(
             run.preset, run.clusters, run.command, run.options, run.backends, lacks_clusters=bool(errors)
         )
     )
-    steps = _check_steps(run)
+    steps = _list_check_steps(run)
     run.started(steps)
     return steps, errors
 
 
-def _check_steps(run: Run) -> list[CheckStep]:
-    """Return the check steps of all clusters, or none if no cluster is managed. Others are checked from a managed one."""
+def _list_check_steps(run: Run) -> list[CheckStep]:
+    """Return the check steps of all clusters.
+
+    Unmanaged clusters are checked from a managed one, so the list is empty if no cluster is managed.
+    """
     steps = [step for step in run.plan.steps if isinstance(step, CheckStep)]
     return steps if any(step.managed for step in steps) else []

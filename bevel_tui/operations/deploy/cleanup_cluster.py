@@ -1,6 +1,6 @@
-"""`cleanup`: empties one cluster that holds a copy of a network, or that the network has left.
+"""The `cleanup` command, which empties a cluster that holds a copy of a network or that the network has moved out of.
 
-The run connects to that cluster alone and runs no chart hooks, so it cannot reach Vault, a name server or the ledger.
+The run connects only to that cluster and skips chart hooks, so it cannot affect Vault, a DNS server or the ledger.
 """
 
 from __future__ import annotations
@@ -44,14 +44,17 @@ from bevel_tui.records.text.shell import quoted
 
 @dataclass(frozen=True, slots=True)
 class CleanupTarget:
-    """The cluster to empty, the network that it stores, and the network's records in the other contexts."""
+    """The cluster to empty, the network stored in it, and that network's records in other contexts."""
 
     site: NetworkSite
     network: Network
     others: Sequence[NetworkSite]
 
     def decide(self, command: Command, running: Running) -> tuple[Proposal, list[Notice]]:
-        """Return the removal and its listing. Raises BevelError, also if the cluster's records have changed."""
+        """Return the removal proposal and the notices that list what it deletes.
+
+        Raises BevelError if the cleanup is refused or the cluster's records have changed since they were read.
+        """
         name = self.site.cluster
         running.require_identity(name)
         if (running.identity(name), running.records_in(name)) != (self.site.uid, self.site.history):
@@ -62,7 +65,10 @@ class CleanupTarget:
 
 
 async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -> CleanupTarget:
-    """Read the network's records in all contexts. Raises BevelError if the named one has none, or cannot be used."""
+    """Find the cluster to clean up, reading the network's records from all contexts.
+
+    Raises BevelError if `context` is unusable or has no records of the network.
+    """
     place = ContextChoice(contexts.read(kubeconfig).context(context).name, kubeconfig)
     sites, failures = await read_sites([place], name, kubeconfig)
     if failures:
@@ -70,7 +76,7 @@ async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -
     if not sites or not sites[0].cluster:
         raise BevelError(
             Code.USAGE,
-            f"Context {quoted(context)} has no record of being a cluster of network {name}.",
+            f"Context {quoted(context)} has no record of belonging to network {name}.",
             remedy=f"To list its networks: bevel-tui status --context {quoted(context)}",
         )
     network = seen_by_all(FoundNetwork(name, sites).parse())
@@ -78,7 +84,7 @@ async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -
 
 
 async def preview_cleanup(target: CleanupTarget, options: RunOptions) -> list[str]:
-    """Return sentences about what the cleanup deletes and what it leaves. Raises BevelError if it is refused."""
+    """Describe what the cleanup would delete and what it would leave. Raises BevelError if the cleanup is refused."""
     site = target.site
     async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
         rule = partial(target.decide, make_command("destroy", options))
@@ -87,7 +93,7 @@ async def preview_cleanup(target: CleanupTarget, options: RunOptions) -> list[st
 
 
 def clean_up(target: CleanupTarget, options: RunOptions, cancel: Cancellation) -> AsyncGenerator[AnyEvent]:
-    """Empty the cluster. The events are those of `destroy`. `options` must have `purge_data`."""
+    """Empty the cluster, emitting the same events as `destroy`. `options.purge_data` must be set."""
     run = Run(make_command("destroy", options, scope="execution"), target.network, options, cancel, Backends())
     return run.events(partial(_run_cleanup, target))
 
@@ -106,7 +112,7 @@ async def _run_cleanup(target: CleanupTarget, run: Run) -> bool:
         run.warn(text)
     driver = await run.backends.driver(run.options, environment_without_secrets(proposal.plan.steps))
     async with hold_leases(run, [cluster]):
-        await decide()  # a deployment may have adopted the cluster meanwhile
+        await decide()  # a deployment may have adopted the cluster in the meantime
         installed = await run.evaluate(lambda running: list_installed_releases(running, order))
         removal = Removal(run, driver, installed, proposal.permit, run.cancel, runs_hooks=False)
         controller = tuple(step for step in order if step.id == external_dns_id(cluster))
@@ -132,6 +138,6 @@ async def _remove_steps(removal: Removal, steps: tuple[Step, ...]) -> None:
 
 
 async def _wait_for_terminating_pods(access: ConnectedCluster, controller: Step) -> None:
-    """Helm returns before the pods are gone, and external-dns would use that time to delete records."""
+    """Wait for the external-dns pods to exit. Helm returns before they do, and until then they could delete records."""
     for pod in map(KubeObject, await access.client.list("v1", "Pod", controller.namespace)):
         await until_gone(access.client, pod.ref)

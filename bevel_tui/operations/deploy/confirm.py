@@ -1,4 +1,4 @@
-"""Observations during an execution. Data may have appeared or vanished since the user saw the proposal."""
+"""Re-read the clusters during execution, because data may have appeared or disappeared since the user confirmed."""
 
 from __future__ import annotations
 
@@ -20,18 +20,19 @@ from bevel_tui.records.errors import BevelError, Code
 
 
 async def confirm_proposal(run: Run, locked: Iterable[str]) -> None:
-    """Observe and decide again, and take the new permit. `locked` are the clusters whose Lease the run holds.
+    """Recompute the proposal from the current cluster state, and switch the run to the new permit.
 
-    Raises BevelError as `merge_decisions` does.
+    `locked` lists the clusters whose Lease the run holds. Raises BevelError in the same cases as `merge_decisions`.
     """
     fresh = await make_proposal(run.preset, run.clusters, replace(run.command, scope="plan"), run.options, run.backends)
     run.proposal = merge_decisions(run.proposal, fresh, locked)
 
 
 def merge_decisions(first: Proposal, fresh: Proposal, locked: Iterable[str]) -> Proposal:
-    """Return the first proposal with the permit of the one under the Leases. Pure.
+    """Return `first` with the permit and refusals of `fresh`, the proposal computed while holding the Leases.
 
-    Raises BevelError if the command is refused now, would do more than was confirmed, or if another run has changed the network.
+    Raises BevelError if the command is now refused, if it would do more than the user confirmed, or if another run has
+    changed the network.
     """
     require_consent(fresh)
     for name in locked:
@@ -48,24 +49,24 @@ def merge_decisions(first: Proposal, fresh: Proposal, locked: Iterable[str]) -> 
 
 
 async def confirm_steps(ctx: RunContext) -> None:
-    """Decide the steps again after a takeover, because the former holder may have changed releases since they were read.
+    """Re-evaluate the steps after taking over a Lease, because its previous holder may have changed releases.
 
-    Raises BevelError if they are refused now, or would do more than was confirmed.
+    Raises BevelError if the steps are now refused or would do more than the user confirmed.
     """
     await decide_steps_again(ctx)
-    if ctx.proposal.command.plan is not None:  # a plan of the caller has no effects
+    if ctx.proposal.command.plan is not None:  # effects are not computed for a caller-supplied plan
         return
 
-    def judge(current: Proposal) -> None:
-        judged = judge_step_effects(current)
-        judged.enforce()
-        require_consent(judged)
+    def check_effects(current: Proposal) -> None:
+        with_effects = judge_step_effects(current)
+        with_effects.enforce()
+        require_consent(with_effects)
 
-    await ctx.evaluate(judge, list_step_readers(ctx.tools))
+    await ctx.evaluate(check_effects, list_step_readers(ctx.tools))
 
 
 async def decide_steps_again(ctx: RunContext, only: str | None = None) -> None:
-    """Decide all steps again, or `only` one, after something has changed the clusters. Raises BevelError."""
+    """Re-evaluate all steps, or just the step `only`, after the clusters have changed. Raises BevelError."""
     decisions = (await ctx.evaluate(partial(add_decisions, only=only), list_step_readers(ctx.tools))).decisions
     ctx.emit.hide(list_kept_secrets(decisions))
     if only is None:

@@ -1,7 +1,8 @@
-"""`deploy` and `close`, from the preset to the changed clusters: observe, decide, execute.
+"""The `deploy` and `close` commands, which observe the clusters, decide what to change, and execute the changes.
 
-Nothing is changed before `execute`. The one exception is a network whose host names contain the addresses of gateways that
-do not exist yet: its gateways are installed first, and the network is then observed and decided again with its names.
+Nothing is changed before `execute`, with one exception. If the network's hostnames contain the addresses of gateways
+that do not exist yet, the gateways are installed first, and the first two phases are then repeated with the final
+hostnames.
 """
 
 from __future__ import annotations
@@ -28,9 +29,10 @@ from bevel_tui.plan.decide.proposal import Proposal
 
 
 async def deploy_network(run: Run) -> bool:
-    """Run a deployment. Return False if it was stopped before any change. Raises BevelError.
+    """Run a deployment. Return False if it was stopped before making any change. Raises BevelError.
 
-    A deployment with nothing to change is one observation, including its checks, unless a step has to wait or fails.
+    If there is nothing to change, the whole run, including its checks, shares a single observation of the clusters,
+    unless a step fails or has to wait.
     """
     with share_connections():
         return await _deploy(run)
@@ -51,11 +53,11 @@ async def _deploy(run: Run) -> bool:
 
 
 async def _observe_and_decide(run: Run) -> Proposal:
-    """Return a proposal that no rule and no cluster refuses. Raises BevelError."""
+    """Return a proposal that passes all rules and admission checks. Raises BevelError."""
     if run.command.plan is not None or has_doubtful_secrets(run.preset):
-        resolve_secrets(run.plan)  # a missing or unfit password is reported before any cluster is asked
+        resolve_secrets(run.plan)  # report a missing or invalid password before querying any cluster
     await run.open(list_used_clusters(run.preset, run.command))
-    readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_begin_steps, run))
+    readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_start_steps, run))
     running = await observe(run.preset, run.clusters, run.command, readers)
     proposal = decide(run.preset, running, run.command)
     if proposal.terminating or list_unsettled(proposal.decisions):
@@ -63,7 +65,7 @@ async def _observe_and_decide(run: Run) -> Proposal:
     if proposal.terminating:
         from bevel_tui.operations.deploy.install.terminating_objects import wait_for_namespaces
 
-        await _begin_steps(run, proposal)
+        await _start_steps(run, proposal)
         await wait_for_namespaces(run, proposal.terminating)
         await run.close()
         run.command = replace(run.command, has_waited=True)
@@ -75,8 +77,11 @@ async def _observe_and_decide(run: Run) -> Proposal:
     return proposal
 
 
-async def _begin_steps(run: Run, proposal: Proposal) -> StepTools:
-    """Open the tools and show the steps as soon as the plan is decided, because charts can take a while. Raises BevelError."""
+async def _start_steps(run: Run, proposal: Proposal) -> StepTools:
+    """Open the tools and show the steps as soon as the plan is ready, since loading charts can be slow.
+
+    Raises BevelError.
+    """
     run.adopt(proposal)
     await run.open_tools()
     announce_steps(run, proposal)
@@ -84,12 +89,15 @@ async def _begin_steps(run: Run, proposal: Proposal) -> StepTools:
 
 
 async def _decide_with_gateways(run: Run, proposal: Proposal) -> Proposal | None:
-    """Install the gateways, and return the proposal with their addresses. None if the run ends here. Raises BevelError."""
+    """Install the gateways and return a new proposal that uses their addresses, or None if the run ends here.
+
+    Raises BevelError.
+    """
     if not await gateways_first.install_gateways(run, proposal):
         return None
     await run.close()
     run.preset = proposal.network
-    if run.command.shown is not None:  # the first phase may have stored the preset itself
+    if run.command.shown is not None:  # the gateway phase may already have stored the preset
         run.command = replace(run.command, shown=replace(run.command.shown, stored_preset=None))
     with_addresses = await run.cancel.unless_stopped(_observe_and_decide(run))
     if with_addresses is None:

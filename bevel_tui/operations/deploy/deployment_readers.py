@@ -1,4 +1,4 @@
-"""All readers of a deployment. Helm, charts and passwords are opened only when `decide` first asks for a chart."""
+"""The readers that a deployment uses. Helm, charts and passwords are loaded only when `decide` first needs a chart."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def list_deployment_readers(
     backends: BackendFactories,
     open_tools: Callable[[Proposal], Awaitable[StepTools]],
 ) -> Readers:
-    """Return the readers for one observation. `open_tools` gets the proposal with its plan, at most once."""
+    """Return the readers for one observation. `open_tools` is called at most once, when the proposal has a plan."""
     readers = dict(list_readers(clusters, options, backends))
 
     async def open_and_locate(question: PlannedCharts) -> object:
@@ -38,11 +38,11 @@ def list_deployment_readers(
 
 
 async def _try_admission(tools: StepTools, question: AdmissionTrial) -> list[Obstacle]:
-    """Before an execution, every chart is rendered once, so that an error in one is found before the first change."""
+    """Run the admission checks. If the run will execute, render every chart first to catch errors before any change."""
     proposal = question.proposal
     if not list_unsettled(proposal.decisions):
         return []
-    # they load the knowledge of the diagnosis
+    # Imported lazily, because these modules load the diagnosis rules.
     from bevel_tui.operations.deploy.admission.review import find_obstacles
     from bevel_tui.operations.deploy.install.render_check import render_each_chart
 

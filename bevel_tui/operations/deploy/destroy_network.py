@@ -1,4 +1,7 @@
-"""`destroy`, from the preset to the emptied clusters: observe, decide, execute. `remove.destroy` removes the single steps."""
+"""The `destroy` command, which observes the clusters, decides what to remove, and removes it.
+
+The individual steps are removed by `remove.destroy`.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +37,7 @@ from bevel_tui.tasks import gather_all
 
 
 async def destroy_network(run: Run) -> bool:
-    """Run a removal. Return False if it was stopped before any change. Raises BevelError."""
+    """Destroy a network. Return False if the run was stopped before making any change. Raises BevelError."""
     if await _purge_local_clusters(run):
         return True
     proposal = await run.cancel.unless_stopped(_observe_and_decide(run))
@@ -45,7 +48,7 @@ async def destroy_network(run: Run) -> bool:
 
 
 async def _observe_and_decide(run: Run) -> Proposal:
-    """Return a proposal that no rule refuses. Raises BevelError."""
+    """Return a proposal that passes all rules. Raises BevelError."""
     await run.open(list_used_clusters(run.preset, run.command))
     proposal = await make_proposal(run.preset, run.clusters, run.command, run.options, run.backends)
     run.adopt(proposal)
@@ -62,7 +65,7 @@ async def _observe_and_decide(run: Run) -> Proposal:
 
 
 async def execute(run: Run, proposal: Proposal) -> None:
-    """Remove the steps under the Leases, and then the network's records. Raises BevelError."""
+    """Remove the steps and then the network's records, while holding the Leases. Raises BevelError."""
     run.proposal = proposal
     steps = proposal.all_steps
     for text in proposal.staying:
@@ -90,11 +93,11 @@ async def execute(run: Run, proposal: Proposal) -> None:
             emptied = changing.intersection(_list_emptied_clusters(run.proposal))
             last_inventory = recorded_state.select_inventory(list(map(proposal.running.records_in, run.clusters)))
             await gather_all(_delete_network_records(run, run.clusters[name], last_inventory) for name in emptied)
-            await _report_remains(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
+            await _report_leftovers(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
 
 
 def _list_emptied_clusters(proposal: Proposal) -> list[str]:
-    """Return the clusters whose inventory is deleted. With a purge, a founding record counts too."""
+    """Return the clusters whose inventory will be deleted or, in a purge, whose founding record will be."""
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
     running = proposal.running
     stored = {name: running.records_in(name) for name in running.clusters if records_id(name) not in kept_ids}
@@ -111,11 +114,14 @@ async def _delete_network_records(run: Run, access: ConnectedCluster, last_inven
         await delete_records(access, name, proposal.permit, last_inventory)
 
 
-async def _report_remains(run: Run, steps: tuple[Step, ...], kept: frozenset[str]) -> None:
-    """Send a notice for each kind of object that a removal of `steps` has left. Others need the `kept` ones. Raises BevelError."""
+async def _report_leftovers(run: Run, steps: tuple[Step, ...], kept: frozenset[str]) -> None:
+    """Emit a notice for each kind of object left behind after removing `steps`.
+
+    `kept` holds the IDs of the steps that were retained because others still need them. Raises BevelError.
+    """
     others = [organization.name for organization in run.network.organizations if not organization.managed]
     if others:
-        run.emit(Notice(text=f"Nothing of {', '.join(others)} was removed.", code=OTHERS_STAY))
+        run.emit(Notice(text=f"Nothing belonging to {', '.join(others)} was removed.", code=OTHERS_STAY))
     await _report_ledger_data(run, steps)
     for step in steps:
         if not isinstance(step, DnsStep) or step.id in kept:
@@ -126,35 +132,33 @@ async def _report_remains(run: Run, steps: tuple[Step, ...], kept: frozenset[str
                 "Otherwise, the next owner of the address could receive their traffic."
             )
             if not run.options.purge_data:
-                text += " A deployment that resumes the network shows the records for its new address."
+                text += " When you redeploy the network, bevel-tui shows the records for its new address."
             run.emit(Notice(cluster=step.cluster, text=text))
 
 
 async def _report_ledger_data(run: Run, steps: tuple[Step, ...]) -> None:
-    """Send a notice with the namespaces that still contain ledger data. Raises BevelError."""
+    """Emit a notice listing the namespaces that still contain ledger data. Raises BevelError."""
     if run.options.purge_data:
         return
     ledger = [step for step in select_releases(steps) if step.origin == "ledger"]
     holders = await run.evaluate(lambda running: select_each(running.has_data, filter(running.is_own, ledger)))
     names = dict.fromkeys(f"{step.cluster}/{step.namespace}" for step in holders)
     if names:
-        text = (
-            f"Ledger data stays in {', '.join(names)}: volumes, keys and genesis. The next deployment reuses this data."
-        )
+        text = f"Ledger data (volumes, keys and genesis) remains in {', '.join(names)}. The next deployment reuses it."
         run.emit(Notice(text=text, code=DATA_KEPT))
 
 
 async def _purge_local_clusters(run: Run) -> bool:
-    """Delete local clusters if the run purges all that they hold, and return whether it did. Raises BevelError.
+    """Delete the local clusters if the run would purge everything in them, and return whether they were deleted.
 
-    That is faster than emptying them, and works while they are stopped.
+    Deleting them is faster than emptying them, and also works while they are stopped. Raises BevelError.
     """
     local = find_local_network(run.network) if run.options.purge_data else None
     if local is None or not all(organization.managed for organization in run.network.organizations):
         return False
     others = await _list_other_networks(local)
     if others:
-        run.warn(f"The local clusters stay, because they also have network {', '.join(others)}.")
+        run.warn(f"Keeping the local clusters because they also host network {', '.join(others)}.")
         return False
     run.started(())
     run.emit_notices(
@@ -162,7 +166,7 @@ async def _purge_local_clusters(run: Run) -> bool:
     )
     await delete_clusters(local)
     run.emit(
-        Notice(text=f"Deleted the local clusters ({', '.join(local.clusters)}) with their data, and their registry.")
+        Notice(text=f"Deleted the local clusters ({', '.join(local.clusters)}) along with their data and registry.")
     )
     return True
 

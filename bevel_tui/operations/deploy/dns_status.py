@@ -1,4 +1,4 @@
-"""Current DNS state of a Network's domains. Gateways' addresses are read and name servers are queried once."""
+"""Report the current DNS state of a network's domains, by reading each gateway and querying its name servers once."""
 
 from __future__ import annotations
 
@@ -30,9 +30,10 @@ from bevel_tui.tasks import gather_all
 async def read_domain_states(
     network: Network, options: RunOptions | None = None, *, parts: Backends | None = None, plan: Plan | None = None
 ) -> list[DomainState]:
-    """Return the state of every managed domain, in the order of the clusters. Raises BevelError.
+    """Return the state of every managed domain, in cluster order. Raises BevelError.
 
-    It needs neither the network's records nor decided domains, because users ask before the first deployment.
+    Users also call this before the first deployment, so it works without the network's records and with unresolved
+    ``auto`` domains.
     """
     options = options or RunOptions()
     backends = parts or Backends()
@@ -65,14 +66,16 @@ async def _read_domain_state(
         service = KubeService(await read_gateway_service(access.client.get, gateway))
     gateway_addresses = balancer_addresses(service)
     if not gateway_addresses:
-        missing_part = "an address of" if service else "the deployment of"
+        missing_part = "an address for" if service else "the deployment of"
         return state.model_copy(update={"problem": f"{missing_part} {gateway.title}"})
     async with aclosing(reach.gate(access, step, gateway_addresses, patience=0)) as states:
         dns_state = await anext(states)
     announced = {key: text for key, text in service.annotations.items() if key in ANNOTATIONS}
     hindrance = ""
-    if not dns_state.ready and (obstacle := await find_dns_obstacle(reach, access, plan, step)):
-        hindrance = f"{obstacle.summary}. {obstacle.remedy or ''}".strip()
+    if not dns_state.ready:
+        obstacle = await find_dns_obstacle(reach, access, plan, step)
+        if obstacle:
+            hindrance = f"{obstacle.summary}. {obstacle.remedy or ''}".strip()
     return state.model_copy(
         update={
             "ready": dns_state.ready and not dns_state.is_hidden,

@@ -1,6 +1,6 @@
-"""Entry points of the engine: runs as streams of events. The first event is RunStarted, the last one RunFinished.
+"""The deployment engine's entry points. Each returns a stream of events, from RunStarted to RunFinished.
 
-Errors of users, clusters and charts are never raised. RunFinished reports them with the exit code.
+Errors caused by users, clusters or charts are not raised. They are reported in RunFinished, along with the exit code.
 """
 
 from __future__ import annotations
@@ -32,7 +32,10 @@ async def _run_command(
     parts: Backends | None,
     control: RunControl | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
-    """Without `plan`, the run makes its own from what the clusters show. Raises BevelError for an invalid preset."""
+    """Run a command and yield its events. Raises BevelError if the preset is invalid.
+
+    If `plan` is None, the run builds one from the current state of the clusters.
+    """
     options = options or RunOptions()
     if plan is None and name == "deploy":
         network = read_versions(network)
@@ -52,7 +55,7 @@ def deploy(
     parts: Backends | None = None,
     control: RunControl | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
-    """Carry out `plan`: install missing releases, repair incomplete ones, and keep those that match the plan."""
+    """Execute `plan`: install missing releases, repair incomplete ones, and leave up-to-date ones unchanged."""
     return _run_command("deploy", deploy_network, network, plan, options, cancel, parts, control)
 
 
@@ -65,7 +68,10 @@ def destroy(
     parts: Backends | None = None,
     control: RunControl | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
-    """Remove the objects that `plan` installed, in a safe order. Ledger data stays unless `options.purge_data` is set."""
+    """Remove everything that `plan` installed, in a safe order.
+
+    Ledger data is retained unless `options.purge_data` is set.
+    """
     from bevel_tui.operations.deploy.destroy_network import destroy_network
 
     return _run_command("destroy", destroy_network, network, plan, options, cancel, parts, control)
@@ -79,5 +85,5 @@ def check(
     cancel: Cancellation | None = None,
     parts: Backends | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
-    """Run only the plan's reachability checks, each once. Nothing is changed."""
+    """Run each of the plan's reachability checks once, without changing anything."""
     return _run_command("check", check_network, network, plan, options, cancel, parts)

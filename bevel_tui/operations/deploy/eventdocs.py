@@ -1,4 +1,4 @@
-"""Generator of docs/reference/events.md from the event types, so that the page always matches them.
+"""Generate docs/reference/events.md from the event types, so that the page never gets out of date.
 
 python -m bevel_tui.operations.deploy.eventdocs > docs/reference/events.md
 """
@@ -36,7 +36,7 @@ Every event has these fields:
 
 
 def document() -> str:
-    """Return the content of the page."""
+    """Return the events reference page as Markdown."""
     common = dict(events.Event.model_fields)
     parts = [
         _HEAD.format(version=events.EVENT_VERSION, common=_docstring_of(events.Event) + "\n\n" + _fields_table(common))
@@ -51,7 +51,7 @@ def document() -> str:
 
 
 def event_types() -> tuple[type[events.Event], ...]:
-    """Return every event type, in the order of the union."""
+    """Return all event types, in the order in which `AnyEvent` lists them."""
     return tuple(get_args(get_args(events.AnyEvent)[0]))
 
 

@@ -1,4 +1,4 @@
-"""The clusters' part of `bevel-tui doctor`: whether they would permit and admit the deployment of a network."""
+"""The cluster checks of `bevel-tui doctor`, which test whether permissions and policies would allow a deployment."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ _answer = partial(Answer, topic="clusters")
 
 
 async def examine_clusters(network: Network, options: RunOptions) -> list[Answer]:
-    """Return the answers about permissions, policies, quotas and volumes. Changes nothing, and never raises BevelError.
+    """Check permissions, policies, quotas and volumes without changing anything. Never raises BevelError.
 
-    A cluster that cannot be asked is a warning, because the machine may be prepared before the clusters exist.
+    An unreachable cluster is only a warning, because users may set up their machine before the clusters exist.
     """
     try:
         async with compare_deployment(network, options) as (proposal, tools):
@@ -30,7 +30,7 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
         summary = " ".join((error.message, *error.details))
         if error.code is Code.ACCESS_DENIED:
             return [_answer(subject="permissions", status="failed", summary=summary, remedy=error.remedy)]
-        summary = f"not tried: {summary}"
+        summary = f"not checked: {summary}"
         return [_answer(subject="admission", status="warning", summary=summary, remedy=error.remedy)]
 
 
@@ -46,5 +46,5 @@ async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer
         answers.append(
             _answer(subject=obstacle.cluster, status=status, summary=summary, remedy=obstacle.problem.remedy)
         )
-    clear = [name for name in tools.clusters if all(obstacle.cluster != name for obstacle in proposal.obstacles)]
-    return answers + [_answer(subject=name, status="ok", summary="refuses nothing that was tried") for name in clear]
+    passing = [name for name in tools.clusters if all(obstacle.cluster != name for obstacle in proposal.obstacles)]
+    return answers + [_answer(subject=name, status="ok", summary="passed all admission checks") for name in passing]

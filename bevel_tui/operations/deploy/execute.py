@@ -1,6 +1,6 @@
-"""`execute` for a deployment: take the Leases, store the records, and carry out the removals and the steps.
+"""The execute phase of a deployment: acquire the Leases, store the records, and run the removals and steps.
 
-If there is nothing to change and the records are current, no Lease is taken and nothing is written.
+If there is nothing to change and the records are up to date, no Lease is acquired and nothing is written.
 """
 
 from __future__ import annotations
@@ -43,7 +43,10 @@ from bevel_tui.tasks import gather_all
 
 
 async def execute(run: Run, proposal: Proposal) -> None:
-    """Change the clusters as proposed, or only check the network if there is nothing to change. Raises BevelError."""
+    """Apply the proposal to the clusters, or just check the network if there is nothing to change.
+
+    Raises BevelError.
+    """
     run.proposal = proposal
     ctx = begin_execution(run, proposal)
     announce_network_changes(run, proposal)
@@ -55,7 +58,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     if not is_changing and not are_facts_outdated(proposal, outdated_records):
         outdated_records = {}
     changing_clusters |= outdated_records.keys()
-    if record.state is not None and record.state.is_begun:  # its end is recorded everywhere
+    if record.state is not None and record.state.is_begun:  # completion is recorded in every cluster
         changing_clusters |= ctx.clusters.keys()
     unchanged_clusters = [access for name, access in ctx.clusters.items() if name not in changing_clusters]
     await gather_all(_delete_dead_lease(access, run.plan.network_name) for access in unchanged_clusters)
@@ -75,16 +78,16 @@ async def execute(run: Run, proposal: Proposal) -> None:
 async def _change_clusters(
     run: Run, ctx: RunContext, names: set[str], record: FoundingRecord, outdated_records: dict[str, list[MutableObject]]
 ) -> None:
-    """Hold the Leases of these clusters, record the network, carry out the plan, and check the result.
+    """Record the network, execute the plan and check the result, while holding the Leases of the clusters in `names`.
 
-    The checks from inside count as pending until they have ended. Raises BevelError.
+    The in-cluster checks are marked as pending until they finish. Raises BevelError.
     """
     from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
     from bevel_tui.operations.deploy.remove.rollback import roll_back
     from bevel_tui.operations.deploy.revoke_users import begin_revocations
 
     network = run.plan.network_name
-    former_inventories = {name: run.proposal.running.records_in(name).inventory or None for name in names}
+    previous_inventories = {name: run.proposal.running.records_in(name).inventory or None for name in names}
     async with hold_leases(run, names) as taken_over:
         await confirm_proposal(run, names)
         if taken_over:
@@ -104,29 +107,32 @@ async def _change_clusters(
                 await _finish_revocations(run)
             is_complete = _is_complete(run)
         finally:
-            with contextlib.suppress(BevelError):  # the volumes then keep the cautious marks from before the run
+            with contextlib.suppress(BevelError):  # on failure, the volumes keep the conservative marks set above
                 await volumes.mark_after_changes(run, changing_steps)
             is_complete = is_complete and not _leaves_unfinished(run.proposal)
             await founding_record.write_after_changes(run, record, is_complete=is_complete)
         await _clear_marks(run, ctx, marked_clusters | ctx.checks.pending_clusters)
         if run.control is not None and run.control.rollback:
-            await roll_back(run, ctx, former_inventories)
+            await roll_back(run, ctx, previous_inventories)
             newly_marked = marked_clusters - ctx.checks.pending_clusters
             await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
 
 
 def _is_complete(run: Run) -> bool:
-    """Whether all changes have succeeded, and nobody has stopped the run."""
+    """Return whether all changes succeeded and the run was not stopped."""
     return _has_succeeded(run, checks=False) and not run.cancel.stopping.is_set()
 
 
 def _leaves_unfinished(proposal: Proposal) -> bool:
-    """Whether organizations that the run leaves alone still lack the changes of an earlier run."""
+    """Return whether organizations that this run skips are still missing changes from an earlier run."""
     return bool(proposal.skipped) and proposal.former_state is not None and not proposal.former_state.is_complete
 
 
 async def _finish_revocations(run: Run) -> None:
-    """Raises BevelError also after a stop, because the run has no failed step and would count as a success."""
+    """Apply the pending revocations. Raises BevelError.
+
+    A stop also raises, because no step has failed and the run would otherwise be reported as successful.
+    """
     from bevel_tui.operations.deploy.revoke_users import apply_revocations
 
     if not run.cancel.stopping.is_set():
@@ -147,13 +153,19 @@ def _list_changing_steps(ctx: RunContext) -> list[Step]:
 
 
 async def _delete_dead_lease(access: ConnectedCluster, network: str) -> None:
-    """Delete the Lease of an interrupted run that had completed its changes. No later run would delete it."""
+    """Delete the Lease left by a run that was interrupted after finishing its changes.
+
+    Nothing else would clean it up.
+    """
     with contextlib.suppress(ApiError):
         await delete_dead_lease(access.client, network)
 
 
 async def _mark_pending(run: Run, ctx: RunContext, names: set[str]) -> frozenset[str]:
-    """Mark the checks from inside as pending in the clusters that will change, and return these. Raises BevelError."""
+    """Mark the in-cluster checks as pending in the clusters in `names`, and return the marked ones.
+
+    Raises BevelError.
+    """
     mark = ctx.checks.pending_mark
     if mark is None:
         return frozenset()
@@ -164,7 +176,7 @@ async def _mark_pending(run: Run, ctx: RunContext, names: set[str]) -> frozenset
 
 
 async def _clear_marks(run: Run, ctx: RunContext, marked: frozenset[str]) -> None:
-    """Remove the marks for pending checks if the final check of every cluster has ended, with any result."""
+    """Remove the pending-check marks once every cluster's final check has finished, whether it passed or failed."""
     final_results = [run.progress.results.get(step.id) for step in ctx.checks.final_steps]
     have_ended = all(end is not None and end.outcome in {"ok", "unchanged", "failed"} for end in final_results)
     if marked and final_results and have_ended:
@@ -172,7 +184,10 @@ async def _clear_marks(run: Run, ctx: RunContext, marked: frozenset[str]) -> Non
 
 
 async def _apply_changes(run: Run, ctx: RunContext) -> None:
-    """Remove the objects that must make room, carry out the plan, then remove the others. Stop at the first failure."""
+    """Remove conflicting objects, execute the plan, then remove the other obsolete objects.
+
+    Stop at the first failure.
+    """
     from bevel_tui.operations.deploy.remove.destroy import Removal, read_installed_releases
 
     removal_ids = {step.id for step in ctx.proposal.removed}
@@ -203,7 +218,10 @@ def _select_needs(steps: Iterable[Step], step_ids: set[str]) -> dict[str, tuple[
 
 
 def _has_succeeded(run: Run, *, checks: bool = True) -> bool:
-    """Whether all steps so far succeeded. `checks=False` ignores failed checks: they do not prevent a removal."""
+    """Return whether all steps so far have succeeded.
+
+    Pass `checks=False` to ignore failed checks, which should not block a removal.
+    """
     return all(
         result.outcome in {"ok", "unchanged", "skipped"}
         or (not checks and isinstance(run.progress.steps[name], CheckStep))

@@ -1,4 +1,4 @@
-"""Run the steps of a deployment's plan in parallel, as far as their needs, slots and decisions allow."""
+"""Run a plan's steps in parallel, subject to their dependencies, concurrency limits and decisions."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from bevel_tui.plan.early_start_conditions import collect_waits
 from bevel_tui.plan.ownership import acting_in, run_needs
 from bevel_tui.records.steps import CheckStep, HandoffStep, ReleaseStep, Step, StepNeed
 
-#: part of a step that is reached when the step begins
+#: The milestone that every step reaches as soon as it starts.
 BEGUN = "begun"
 
 
 def begin_execution(run: Run, proposal: Proposal) -> RunContext:
-    """Return the state that the steps of a proposal share."""
+    """Create the context that all steps of a proposal share."""
     return RunContext(
         proposal=proposal,
         network=proposal.network,
@@ -43,7 +43,7 @@ def begin_execution(run: Run, proposal: Proposal) -> RunContext:
 
 
 async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> None:
-    """Carry out these steps of the plan, then the final checks."""
+    """Run `steps`, followed by the final checks."""
     await _order_steps(ctx, steps)
     progress = run.progress
     options = run.options
@@ -52,7 +52,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
     for step in sorted(run.select_steps(steps), key=lambda step: positions[step.id]):
         tasks.append(_make_task(ctx, step, progress.needs[step.id], progress.partial_needs.get(step.id, {})))
     for step in ctx.checks.final_steps:
-        # they compare their results with those of failed checks, so they run after failures too
+        # Final checks also run after failures, because they compare their results with those of failed checks.
         tasks.append(Task(step.id, after=step.needs, budget=options.budget("check")))
     capacity = {"helm": options.helm_processes}
     capacity.update({f"helm/{name}": options.helm_per_cluster for name in ctx.clusters})
@@ -81,10 +81,10 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
 
 
 async def _order_steps(ctx: RunContext, steps: tuple[Step, ...]) -> None:
-    """Set the needs of every step in this run, and the parts of releases that other steps wait for. Raises ApiError."""
+    """Compute each step's dependencies for this run, including the release milestones it waits for. Raises ApiError."""
     needs, partial_needs = needs_and_parts(steps)
     for name, earlier_steps in ctx.proposal.returning.after.items():
-        # these validators may not start together, so each waits for the end of the earlier ones
+        # These validators must not start together, so each waits for the earlier ones to finish.
         earlier_ids = [step.id for step in earlier_steps if may_change(ctx.decisions[step.id])]
         needs[name] = tuple(dict.fromkeys((*needs[name], *earlier_ids)))
         partial_needs[name] = {
@@ -100,7 +100,7 @@ async def _order_steps(ctx: RunContext, steps: tuple[Step, ...]) -> None:
 
 
 def _collect_awaited_parts(partial_needs: Iterable[Mapping[str, Hashable]]) -> dict[str, set[StepNeed]]:
-    """Return by release the parts of it that other steps wait for."""
+    """Return the milestones that other steps wait for, keyed by release."""
     awaited: dict[str, set[StepNeed]] = {}
     for parts in partial_needs:
         for need, part in parts.items():
@@ -111,20 +111,22 @@ def _collect_awaited_parts(partial_needs: Iterable[Mapping[str, Hashable]]) -> d
 
 
 def needs_and_parts(steps: tuple[Step, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str, dict[str, Hashable]]]:
-    """Return the needs of every step in this run, and those for which a part of the other step is sufficient.
+    """Return each step's dependencies, and the milestones that satisfy some of them before the other step finishes.
 
-    Checks wait for each component separately, so they start with the last releases. For steps of other operators and
-    for handoffs through bundles, only the end is known.
+    Checks wait for each component individually, so they can start together with the last releases. Other operators'
+    steps and handoffs through bundles have no milestones, because only their completion is visible.
     """
     by_id = {step.id: step for step in steps}
-    ours = {step.id: step for step in steps if isinstance(step, ReleaseStep) and step.managed}
+    managed_releases = {step.id: step for step in steps if isinstance(step, ReleaseStep) and step.managed}
     needs = run_needs(steps)
     parts = dict[str, dict[str, Hashable]]()
     for name, all_waits in collect_waits(steps).items():
         if needs[name]:
-            waits = {need: wait for need, wait in all_waits.items() if need in ours}
+            waits = {need: wait for need, wait in all_waits.items() if need in managed_releases}
             needs[name] += tuple(need for need in waits if need not in needs[name])
-            parts[name] = _choose_parts(by_id[name], [ours[need] for need in needs[name] if need in ours], waits)
+            parts[name] = _choose_parts(
+                by_id[name], [managed_releases[need] for need in needs[name] if need in managed_releases], waits
+            )
     return needs, parts
 
 
@@ -143,18 +145,18 @@ def _make_task(ctx: RunContext, step: Step, needs: tuple[str, ...], parts: Mappi
         if step.lane:
             slots = (*slots, f"lane/{step.cluster}/{step.lane}")
     after = ctx.schedule.after.get(step.id, ())
-    budget = _choose_budget(ctx, step, starts_early=bool(parts))
+    budget = _choose_timeout(ctx, step, starts_early=bool(parts))
     return Task(step.id, tuple(need for need in needs if need not in after), slots, budget, after, parts)
 
 
-def _choose_budget(ctx: RunContext, step: Step, *, starts_early: bool) -> float | None:
-    """Return the timeout of a step in seconds; None if only the timeout of the whole run applies."""
+def _choose_timeout(ctx: RunContext, step: Step, *, starts_early: bool) -> float | None:
+    """Return a step's timeout in seconds, or None if only the run's overall timeout applies."""
     if not step.managed or (isinstance(step, HandoffStep) and step.crossing == "import"):
-        return None  # another operator may take any time
+        return None  # another operator can take arbitrarily long
     budget = ctx.options.budget(step.kind)
     if budget is not None and isinstance(step, ReleaseStep):
         budget += step.waits_up_to
     if budget is None or not isinstance(step, CheckStep) or not starts_early:
         return budget
-    release_budget = ctx.options.budget("release")  # the check begins before the last releases have ended
+    release_budget = ctx.options.budget("release")  # the check starts before the last releases finish
     return None if release_budget is None else budget + release_budget

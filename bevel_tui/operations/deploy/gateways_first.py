@@ -1,7 +1,7 @@
-"""First phase of a deployment whose host names contain the addresses of the gateways: only the gateways are installed.
+"""Install the gateways first when a network's hostnames embed their addresses.
 
-The proposal has covered the whole network before. When every gateway has an address, the network is planned again
-with its final names.
+By this point, the proposal has already been evaluated for the whole network. Once every gateway has an address, the
+network is planned again with its final hostnames.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from bevel_tui.tasks import gather_all
 
 
 async def install_gateways(run: Run, proposal: Proposal) -> bool:
-    """Install the gateways whose addresses are missing. Return False if the run cannot continue. Raises BevelError."""
+    """Install the gateways that have no address yet. Return False if the run cannot continue. Raises BevelError."""
     steps = select_gateway_steps(proposal.plan.steps, auto_domains.find_undecided(proposal.plan))
     step_ids = {step.id for step in steps}
     decisions = {name: decision for name, decision in proposal.decisions.items() if name in step_ids}
@@ -47,14 +47,14 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
 
 
 def skip_rest(run: Run, result: Result) -> None:
-    """Give all steps that have not run the same result."""
+    """Report `result` for every step that has not run."""
     for name in run.progress.steps:
         if name not in run.progress.results:
             run.report_step(Task(name), result)
 
 
 def list_remaining_steps(ctx: RunContext) -> tuple[Step, ...]:
-    """Return the plan without the steps of the first phase, unless they have to change once more."""
+    """Return the plan's steps, omitting those that finished in the gateway phase and need no further change."""
     finished_ids = {
         name
         for name, result in ctx.progress.results.items()
@@ -72,7 +72,7 @@ def _without_needs(step: Step, finished_ids: Collection[str]) -> Step:
 
 
 async def _record_network(run: Run, access: ConnectedCluster) -> None:
-    """Write the inventory, in which the undecided domains are ``auto``, unless the cluster has one. Raises BevelError."""
+    """Write an inventory if the cluster has none yet, with unresolved domains left as ``auto``. Raises BevelError."""
     name = run.plan.network_name
     with explain_api_errors(access.client):
         if await inventory.read(access.client, name) is None:

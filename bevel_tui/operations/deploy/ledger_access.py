@@ -1,4 +1,7 @@
-"""The ways to a ledger for a platform's reader and contracts: gateways and short-lived pods, as in `bevel-tui check`."""
+"""Give a platform's ledger reader and contract commands access to the ledger.
+
+Like `bevel-tui check`, they reach it through the gateways or from short-lived pods.
+"""
 
 from __future__ import annotations
 
@@ -34,12 +37,15 @@ from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
 from bevel_tui.tasks import gather_or_stop
 
-#: how many requests for the members may run into the preset's timeout, one after the other
+#: The overall timeout for reading the member list, as a multiple of the preset's timeout for one request.
 _MEMBER_TIMEOUTS = 6
 
 
 class ClusterLedger(ClusterPods):
-    """Implements `ContractAccess` for connected clusters. `unwanted` is the reason why the user wants no pods, or empty."""
+    """Implements `ContractAccess` for connected clusters.
+
+    If the user has disabled pods, `unwanted` gives the reason. Otherwise it is empty.
+    """
 
     def __init__(
         self, network: Network, plan: Plan, clusters: Mapping[str, ConnectedCluster], unwanted: str = ""
@@ -50,15 +56,15 @@ class ClusterLedger(ClusterPods):
 
     @property
     def network(self) -> Network:
-        """The network with the defaults, the version and the domains that it runs with."""
+        """The network, resolved with the defaults, version and domains that it is running with."""
         return self._network
 
     async def pause(self, seconds: float) -> None:
-        """Wait between two requests."""
+        """Sleep for `seconds` between requests."""
         await asyncio.sleep(seconds)
 
     async def nodes(self, probe: str) -> Sequence[NodeAccess]:
-        """The nodes with this probe in all clusters of the network, also those of other operators."""
+        """Return the nodes that use `probe` across all of the network's clusters, including other operators' nodes."""
         nodes: list[NodeAccess] = []
         for step in self._plan.steps:
             if not isinstance(step, CheckStep):
@@ -69,17 +75,20 @@ class ClusterLedger(ClusterPods):
         return nodes
 
     async def _find_nodes(self, cluster: str, endpoints: Sequence[Endpoint]) -> list[NodeAccess]:
-        """The endpoints of one cluster. A cluster that cannot be read is reached by its names, from any other."""
+        """Return access to one cluster's endpoints.
+
+        If the cluster cannot be read, they are reached by hostname instead.
+        """
         access = self._clusters.get(cluster)
-        near = access or next(iter(self._clusters.values()))
+        dialing_cluster = access or next(iter(self._clusters.values()))
         certificates: dict[str, str] = {}
         tokens: dict[str, str] = {}
         if access is not None:
             endpoints = await locate_endpoints(endpoints, access.client, self._plan)
             certificates = await read_ca_certificates(access, endpoints)
             tokens = await read_tokens(access, endpoints)
-        dialer = await read_dialer(near)
-        resolver = make_resolver(near, self._network, dialer)
+        dialer = await read_dialer(dialing_cluster)
+        resolver = make_resolver(dialing_cluster, self._network, dialer)
 
         async def reach(endpoint: Endpoint) -> NodeAccess:
             if not endpoint.exposed:
@@ -97,10 +106,10 @@ class ClusterLedger(ClusterPods):
         return list(await gather_or_stop(*map(reach, endpoints)))
 
     async def lines(self, command: PodCommand) -> AsyncGenerator[str]:
-        """Yield what a command prints, while it runs, and delete its pod. Raises PodUnavailable."""
+        """Run a command in a pod and yield its output line by line, then delete the pod. Raises PodUnavailable."""
         if self._unwanted:
             raise PodUnavailable(
-                self._unwanted, "To allow pods, set probe.pods to true in the preset, and omit --readonly."
+                self._unwanted, "To allow pods, set probe.pods to true in the preset and omit --readonly."
             )
         access = self._clusters[command.cluster]
         async with aclosing(follow_pod_lines(access, command, self._build_job(command))) as lines:
@@ -108,37 +117,37 @@ class ClusterLedger(ClusterPods):
                 yield line
 
     def is_simulated(self, cluster: str) -> bool:
-        """Whether the cluster belongs to the sandbox."""
+        """Return whether the cluster is simulated by the sandbox."""
         return cluster in self._clusters and self._clusters[cluster].simulation is not None
 
     def read_secret(self, reference: SecretRef) -> str:
-        """The value of an environment variable or a file. Raises BevelError."""
+        """Return a secret's value from its environment variable or file. Raises BevelError."""
         return read_secret(SecretValue(env=reference.env, file=reference.file))
 
     @asynccontextmanager
     async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
-        """A port on 127.0.0.1 that leads to a pod's port. Raises LedgerUnreadable."""
+        """Forward a port on 127.0.0.1 to a pod's port, and yield the local port. Raises LedgerUnreadable."""
         client = self._clusters[cluster].client
         async with AsyncExitStack() as stack:
             try:
                 local_port = await stack.enter_async_context(client.forward_port(namespace, pod, port))
             except ApiError as error:
-                remedy = f"The pod must run, and you need the rights get and create for pods/portforward in namespace {namespace}."
+                remedy = f"The pod must be running, and you need get and create permissions on pods/portforward in namespace {namespace}."
                 raise LedgerUnreadable(error.message, remedy) from None
             yield local_port
 
     async def get_object(self, cluster: str, ref: ObjectRef) -> MutableObject | None:
-        """An object, or None if it does not exist."""
+        """Return an object, or None if it does not exist."""
         with self._use_client(cluster) as client:
             return await client.get(ref)
 
     async def list_objects(self, cluster: str, kind: str, namespace: str, labels: str) -> Sequence[Object]:
-        """The objects of a kind in the API group ``v1`` that match a label selector."""
+        """Return the core (``v1``) objects of a kind that match a label selector."""
         with self._use_client(cluster) as client:
             return await client.list("v1", kind, namespace, labels=labels)
 
     async def create_object(self, cluster: str, obj: Object) -> MutableObject:
-        """Create an object. If one of that name exists, return it unchanged."""
+        """Create an object, or return the existing one unchanged if the name is taken."""
         with self._use_client(cluster) as client:
             try:
                 return await client.create(self._add_labels(obj))
@@ -155,7 +164,7 @@ class ClusterLedger(ClusterPods):
 
     @contextmanager
     def _use_client(self, cluster: str) -> Iterator[ClusterClient]:
-        """The client of a cluster. Raises BevelError for what the cluster refuses."""
+        """Yield a cluster's client, converting API errors to BevelError."""
         client = self._clusters[cluster].client
         with explain_api_errors(client):
             yield client
@@ -168,7 +177,7 @@ class ClusterLedger(ClusterPods):
 async def read_ledger_members(
     clusters: Mapping[str, ConnectedCluster], question: LedgerMembers
 ) -> Mapping[str, Mapping[str, str]]:
-    """The reader for that question. Raises NoAnswer."""
+    """Read the list of members from the ledger. Raises NoAnswer if it cannot be read."""
     network = question.network
     reader = platform(network.platform.type).member_reader()
     if reader is None:
@@ -181,5 +190,5 @@ async def read_ledger_members(
     except (BevelError, ApiError) as error:
         reason = error.message.rstrip(".")
     except TimeoutError:
-        reason = "no node has answered in time"
-    raise NoAnswer(Code.LEDGER_UNREACHABLE, f"The ledger's list of members cannot be read: {reason}.")
+        reason = "no node responded in time"
+    raise NoAnswer(Code.LEDGER_UNREACHABLE, f"Cannot read the ledger's member list: {reason}.")

@@ -1,4 +1,4 @@
-"""Roles that a deployment needs and the user does not have, as manifests for the cluster's owner."""
+"""Generate RBAC manifests that a cluster's owner can apply to grant the permissions a user needs to deploy."""
 
 from __future__ import annotations
 
@@ -27,19 +27,19 @@ from bevel_tui.records.steps import HandoffStep, NamespaceStep, Step
 _RBAC = "rbac.authorization.k8s.io"
 _INSTRUCTION = """\
 # Run: kubectl auth reconcile -f FILE
-# It creates missing namespaces, and leaves existing ones as they are. Before you use kubectl apply instead, delete the
-# Namespaces that already exist from this file. Otherwise they lose the labels of earlier applies, such as Pod Security.
+# This creates missing namespaces and leaves existing ones unchanged. To use kubectl apply instead, first remove the
+# Namespaces that already exist from this file, or they will lose previously applied labels such as Pod Security's.
 """
 _GATEWAY_NOTE = """\
 #
-# These roles are NOT enough to install the gateway or external-dns. Kubernetes lets a user create their ClusterRoles
-# only with every permission that they grant, or with the verbs escalate and bind. Both are close to cluster-admin.
-# Install them for the user instead, who then sets clusters[].existing_gateway and removes dns.external_dns.
+# These roles are NOT enough to install the gateway or external-dns. Creating their ClusterRoles requires either every
+# permission that those roles grant, or the escalate and bind verbs. Both options are close to cluster-admin.
+# Install the two yourself instead, and have the user set clusters[].existing_gateway and remove dns.external_dns.
 """
-#: what lets a user create and bind a ClusterRole with permissions that the user does not have
+#: The permissions that let a user create and bind a ClusterRole that grants more than the user has.
 _GRANT_ANY = tuple(Permission(None, _RBAC, "clusterroles", verb) for verb in ("escalate", "bind"))
-#: resources of a namespace that the diagnosis reads, by API group
-_DIAGNOSED = {
+#: The namespaced resources that the diagnosis reads, by API group.
+_DIAGNOSED_RESOURCES = {
     "": ("services", "serviceaccounts", "resourcequotas", "limitranges"),
     "apps": ("deployments", "replicasets", "daemonsets"),
     "discovery.k8s.io": ("endpointslices",),
@@ -48,11 +48,11 @@ _DIAGNOSED = {
 
 
 async def find_missing_roles(network: Network, options: RunOptions | None = None) -> dict[str, str]:
-    """Return one YAML stream for each cluster in which the user lacks permissions, for ``kubectl auth reconcile``.
+    """Return a YAML stream for ``kubectl auth reconcile`` for each cluster in which the user is missing permissions.
 
-    It has the missing namespaces, the roles, and their bindings to the user. The permissions are those for a first
-    deployment and all later commands, so the clusters' releases and Secrets are not read. They never include the
-    creation of the namespaces. Raises BevelError if a cluster cannot be used.
+    Each stream contains the missing namespaces, the roles, and their bindings to the user. The roles cover a first
+    deployment and all later commands, so there is no need to read the clusters' releases or Secrets. They never grant
+    permission to create namespaces. Raises BevelError if a cluster cannot be used.
     """
     steps = [step for step in build(read_versions(network)).steps if _changes_own_cluster(step)]
     decisions = {step.id: Decision("create", "") for step in steps if not isinstance(step, NamespaceStep)}
@@ -62,7 +62,7 @@ async def find_missing_roles(network: Network, options: RunOptions | None = None
         for cluster, access in clusters.items():
             own_steps = [step for step in steps if step.cluster == cluster]
             with explain_api_errors(access.client):
-                manifest = await _write_manifest(network, access, own_steps, permissions[cluster])
+                manifest = await _build_manifest(network, access, own_steps, permissions[cluster])
                 if manifest:
                     manifests[cluster] = manifest
     return manifests
@@ -72,18 +72,18 @@ def _changes_own_cluster(step: Step) -> bool:
     return step.managed and not (isinstance(step, HandoffStep) and step.crossing == "export")
 
 
-async def _write_manifest(
-    network: Network, access: ConnectedCluster, steps: Sequence[Step], deploying_rights: Iterable[Permission]
+async def _build_manifest(
+    network: Network, access: ConnectedCluster, steps: Sequence[Step], deploy_permissions: Iterable[Permission]
 ) -> str:
-    """Return the YAML stream for one cluster. Empty if the user lacks nothing. Raises ApiError."""
-    needs = {*deploying_rights, *_list_operating_rights(steps)}
+    """Return the YAML stream for one cluster, or "" if the user already has all permissions. Raises ApiError."""
+    needs = {*deploy_permissions, *_list_operating_permissions(steps)}
     place = probe_pod.place_in(network, access.name)
     if place is not None and network.probe.pods:
         needs |= list_job_rights(place.namespace)
     scopes = {need.namespace for need in await find_missing_rights(access.client, needs)}
-    # complete roles, because they replace those that the owner applied for an earlier preset
-    rights = sorted((need for need in needs if need.namespace in scopes), key=repr)
-    objects = await _make_objects(access, rights, f"bevel-tui-{network.name}", steps)
+    # Write complete roles, because they replace any that the owner applied for an earlier preset.
+    granted = sorted((need for need in needs if need.namespace in scopes), key=repr)
+    objects = await _make_objects(access, granted, f"bevel-tui-{network.name}", steps)
     if not objects:
         return ""
     has_cluster_roles = Permission(None, _RBAC, "clusterroles", "create") in needs
@@ -91,8 +91,8 @@ async def _write_manifest(
     return _INSTRUCTION + (_GATEWAY_NOTE if is_incomplete else "") + yaml.safe_dump_all(objects, sort_keys=False)
 
 
-def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Permission]:
-    """Yield what diagnoses, contract calls, larger or copied volumes and the removal need beyond a first deployment."""
+def _list_operating_permissions(steps: Iterable[Step]) -> Iterator[Permission]:
+    """Yield the extra permissions needed to diagnose, call contracts, resize or copy volumes, and destroy the network."""
     yield Permission(HOME, "", "namespaces", "get")
     yield from (Permission(HOME, "", "configmaps", verb) for verb in ("watch", "patch", "delete"))
     yield from (Permission(HOME, "coordination.k8s.io", "leases", verb) for verb in ("list", "watch"))
@@ -104,19 +104,19 @@ def _list_operating_rights(steps: Iterable[Step]) -> Iterator[Permission]:
         yield from (
             Permission(step.namespace, "", "persistentvolumeclaims", verb) for verb in ("create", "patch", "delete")
         )
-        # no more privilege than the right to create pods, which can mount every volume and Secret of the namespace
+        # These grant no more than creating pods does, since a pod can mount any volume or Secret in the namespace.
         for resource, verb in product(("pods/exec", "pods/portforward"), ("get", "create")):
             yield Permission(step.namespace, "", resource, verb)
-        for group, resources in _DIAGNOSED.items():
+        for group, resources in _DIAGNOSED_RESOURCES.items():
             for resource, verb in product(resources, ("get", "list", "watch")):
                 yield Permission(step.namespace, group, resource, verb)
 
 
 async def _make_objects(
-    access: ConnectedCluster, rights: Iterable[Permission], name: str, steps: Iterable[Step]
+    access: ConnectedCluster, granted: Iterable[Permission], name: str, steps: Iterable[Step]
 ) -> list[Object]:
-    """Return the objects in the order in which they must be applied. Raises ApiError."""
-    roles = [KubeObject(role) for role in yaml.safe_load_all(render_roles(rights, name))]
+    """Return the namespaces, roles and bindings, in the order in which they must be applied. Raises ApiError."""
+    roles = [KubeObject(role) for role in yaml.safe_load_all(render_roles(granted, name))]
     subject = await _read_subject(access) if roles else {}
     namespaces = await _make_missing_namespaces(access, {role.namespace for role in roles if role.namespace}, steps)
     bindings = [
@@ -133,7 +133,7 @@ async def _make_objects(
 
 
 async def _make_missing_namespaces(access: ConnectedCluster, names: set[str], steps: Iterable[Step]) -> list[Object]:
-    """Those of the roles, and all others if the user may not create them."""
+    """Return manifests for the missing namespaces in `names`, or for all missing ones if the user cannot create them."""
     labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
     if await find_missing_rights(access.client, [CREATE_NAMESPACES]):
         names = {*names, HOME, *labels}
@@ -146,7 +146,7 @@ async def _make_missing_namespaces(access: ConnectedCluster, names: set[str], st
 
 
 async def _has_namespace(access: ConnectedCluster, name: str) -> bool:
-    """Whether a namespace exists. One that the user may not read counts as missing."""
+    """Return whether a namespace exists. If the user is not allowed to read it, assume that it does not."""
     try:
         return await evaluate_in(access, lambda running: running.namespace(access.name, name).manifest) is not None
     except Forbidden:
@@ -154,7 +154,7 @@ async def _has_namespace(access: ConnectedCluster, name: str) -> bool:
 
 
 async def _read_subject(access: ConnectedCluster) -> dict[str, str]:
-    """Return the user of this context as the subject of a binding. Raises ApiError."""
+    """Return the context's user as a role binding subject. Raises ApiError."""
     review = await access.client.create(
         {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview", "metadata": {}}
     )

@@ -1,7 +1,7 @@
-"""The cluster that a deployment replaces: finds it by its UID, and marks it as retired.
+"""Find the old cluster that a deployment replaces, by its UID, and mark it as retired.
 
-A command that reaches only the old cluster has no other way to learn of the move, for example in a network with a single
-cluster, or with ``--as``.
+Without the mark, a command that only connects to the old cluster could not know that the network has moved. That
+happens in single-cluster networks and with ``--as``, for example.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 async def read_predecessor(kubeconfig: str | None, question: FindPredecessor) -> Predecessor | None:
-    """Answer the question from all contexts of the kubeconfig. Raises BevelError if the cluster stops responding."""
+    """Search all kubeconfig contexts for the replaced cluster. Raises BevelError if it stops responding."""
     for file in dict.fromkeys((kubeconfig, question.kubeconfig or kubeconfig)):
         sites = await find_all_sites(question.network, file)
         site = next((site for site in sites if site.identity == question.uid), None)
@@ -40,14 +40,14 @@ async def read_predecessor(kubeconfig: str | None, question: FindPredecessor) ->
 
 
 async def retire_predecessors(run: Run) -> None:
-    """Annotate the records in each reachable cluster that the deployment replaces. A failure is only a warning."""
+    """Mark the records in each reachable replaced cluster as retired. Failures only produce a warning."""
     readers: Readers = {FindPredecessor: partial(read_predecessor, run.options.kubeconfig)}
     predecessors = await apply_rule(find_predecessors, run.proposal, run.clusters, readers)
     homes = run.proposal.running.placement.predict_homes()
     for name, predecessor in predecessors.items():
         site = predecessor.site
         context = quoted(predecessor.site.context)
-        if homes[name].uid == site.identity:  # the UID of the new cluster cannot be read
+        if homes[name].uid == site.identity:  # the new cluster's UID could not be read
             continue
         try:
             await _mark_retired(site, homes[name])

@@ -1,6 +1,7 @@
-"""The images and charts that a network needs, for those who copy them into a registry without Internet access.
+"""List the images and charts that a network needs, so that they can be copied to an air-gapped registry.
 
-Helm renders the real charts, because placeholder charts know neither the user's `values` nor the user's own charts.
+The real charts are rendered with Helm, because placeholder charts reflect neither the user's `values` nor custom
+charts.
 """
 
 from __future__ import annotations
@@ -25,13 +26,13 @@ from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_all
 
-#: Helm processes at the same time
-_PROCESSES = 4
+#: The maximum number of concurrent Helm processes.
+_MAX_HELM_PROCESSES = 4
 
 
 @dataclass(frozen=True, slots=True, order=True)
 class NeededImage:
-    """An image. The pods pull `target`, which is `source` unless a mirror has it."""
+    """An image that a network needs. Pods pull `target`, which is the same as `source` unless the image is mirrored."""
 
     source: str
     target: str
@@ -39,7 +40,10 @@ class NeededImage:
 
 @dataclass(frozen=True, slots=True, order=True)
 class NeededChart:
-    """A chart. `source` is an archive, a Helm repository, an OCI registry or a path; `field` is the preset's field for it."""
+    """A chart that a network needs.
+
+    `source` is an archive, a Helm repository, an OCI registry or a path. `field` is the preset field that overrides it.
+    """
 
     field: str
     name: str
@@ -50,9 +54,12 @@ class NeededChart:
 async def list_images(
     network: Network, releases: Sequence[ReleaseStep], charts: ReleaseCharts, driver: HelmDriver
 ) -> tuple[NeededImage, ...]:
-    """Return the images of the releases, and of the Jobs that bevel-tui starts later. Raises BevelError for a chart."""
+    """Return the images used by the releases and by the Jobs that bevel-tui runs later.
+
+    Raises BevelError if a chart cannot be rendered.
+    """
     samples = {_describe_containers(step): step for step in releases if list_rendered(step, *pod_policy.WORKLOADS)}
-    limit = asyncio.Semaphore(_PROCESSES)
+    limit = asyncio.Semaphore(_MAX_HELM_PROCESSES)
 
     async def read_release(step: ReleaseStep) -> list[NeededImage]:
         without_rules = replace(step, values=pod_policy.extend_policy(step.values, rules=[]))
@@ -70,7 +77,10 @@ async def list_images(
 
 
 def _describe_containers(step: ReleaseStep) -> tuple[object, ...]:
-    """Releases with equal results have equal containers. Chaincodes differ only in an image of their values."""
+    """Return a key shared by releases with the same containers.
+
+    It includes the images in the values, because that is the only difference between chaincode releases.
+    """
     rules = pod_policy.read_policy(step.values).get("rules")
     return step.chart, step.patches, len(step.expects), str(rules), *_find_images(step.values)
 
@@ -93,15 +103,18 @@ def _read_images(manifest: Object, policy: Mapping[str, Any]) -> Iterator[Needed
 
 
 def list_charts(network: Network, releases: Sequence[ReleaseStep]) -> tuple[NeededChart, ...]:
-    """Return the charts of the releases, with the preset's sources or the public ones. bevel-tui's own charts need no source."""
+    """Return the releases' charts with their sources: those set in the preset, or else the public ones.
+
+    bevel-tui's built-in charts are omitted, because they need no source.
+    """
     charts = set()
     for step in releases:
         if step.origin == "own":
             continue
         source = load_release().addresses[0]
-        stated = getattr(network.charts, step.origin)
-        if stated:
-            source = stated.path or hide_credentials(stated.repository or stated.oci)
+        configured = getattr(network.charts, step.origin)
+        if configured:
+            source = configured.path or hide_credentials(configured.repository or configured.oci)
         elif step.origin == "gateways":
             source = CHARTS[step.chart].oci or CHARTS[step.chart].repository or source
         charts.add(NeededChart(f"charts.{step.origin}", step.chart, step.chart_version, source))

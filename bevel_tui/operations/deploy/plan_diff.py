@@ -1,8 +1,8 @@
-"""Changes that a deployment would make now, with their reasons (`plan --diff`). The clusters are only read.
+"""Compute the changes that a deployment would make now, and why (`plan --diff`), without changing the clusters.
 
-For an installed release, the plan's values are compared with those in Helm's record. These may contain secrets. A value
-is therefore masked if its key looks secret or if the plan has a secret reference in its place. One that no preset has set is only
-shown if its form is known to be harmless.
+For an installed release, the planned values are compared with those in Helm's record, which may contain secrets. A
+value is therefore masked if its key looks sensitive or if the plan has a secret reference in its place. Values that did
+not come from a preset are only shown if their format is known to be harmless.
 """
 
 from __future__ import annotations
@@ -54,24 +54,24 @@ from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, Release
 from bevel_tui.records.text.differing_parts import cut_to_difference
 from bevel_tui.records.trees import map_leaves
 
-#: maximum number of values that are shown; others are only counted
+#: The maximum number of values to show. The rest are only counted.
 LIMIT = 20
-#: characters of a value that a `Difference` keeps, and that it shows
-_KEPT = 200
-_SHOWN = 60
+#: How many characters of a value a `Difference` stores, and how many it shows.
+_MAX_STORED_CHARS = 200
+_MAX_SHOWN_CHARS = 60
 _EMPTY: tuple[object, ...] = (None, {}, [], ())
 
 
 @dataclass(frozen=True, slots=True)
 class Difference:
-    """One value, by its dotted path. None means that the value is missing."""
+    """A value that differs between the cluster and the plan, identified by its dotted path. None means it is absent."""
 
     path: str
     observed: str | None
     wanted: str | None
 
     def __str__(self) -> str:
-        parts = cut_to_difference(self.observed, self.wanted, _SHOWN)
+        parts = cut_to_difference(self.observed, self.wanted, _MAX_SHOWN_CHARS)
         observed, wanted = ("(absent)" if part is None else part for part in parts)
         return f"{self.path}: {observed} -> {wanted}"
 
@@ -79,7 +79,7 @@ class Difference:
 async def release_differences(
     proposal: Proposal, tools: StepTools, step: ReleaseStep, decision: Decision
 ) -> tuple[Difference, ...]:
-    """Return the values of an installed release that differ from the plan. Empty if they cannot be read."""
+    """Return the values of an installed release that differ from the plan, or nothing if they cannot be read."""
     if not decision.records:
         return ()
     ref = ObjectRef("v1", "Secret", decision.records[-1].secret, step.namespace)
@@ -89,9 +89,9 @@ async def release_differences(
     except (BevelError, ValueError):
         return ()
     wanted_values = (decision.form or decision.uncorrected or step).values
-    former_values = [former.values for former in select_releases(proposal.former_steps) if former.id == step.id]
+    previous_values = [former.values for former in select_releases(proposal.former_steps) if former.id == step.id]
     installed_values = _mask_unplanned(
-        release_data.part("config").json, [tools.secrets.fill(wanted_values), former_values]
+        release_data.part("config").json, [tools.secrets.fill(wanted_values), previous_values]
     )
     differences = value_differences(installed_values, wanted_values, tools.secrets)
     differing_values = [value for value in differences if STAMP_VARIABLE not in value.path]
@@ -103,14 +103,13 @@ async def release_differences(
 
 
 def _mask_unplanned(installed: object, planned: object) -> object:
-    """Mask the strings that somebody else has given to Helm, unless they are harmless."""
+    """Mask the installed strings that did not come from a plan, unless they are known to be harmless."""
     planned_leaves: list[object] = []
     map_leaves(planned, planned_leaves.append)
 
     def mask(leaf: object) -> object:
-        return (
-            leaf if not isinstance(leaf, str) or leaf in planned_leaves or harmless_values.is_harmless(leaf) else MASK
-        )
+        is_safe = not isinstance(leaf, str) or leaf in planned_leaves or harmless_values.is_harmless(leaf)
+        return leaf if is_safe else MASK
 
     return map_leaves(installed, mask)
 
@@ -118,7 +117,7 @@ def _mask_unplanned(installed: object, planned: object) -> object:
 def value_differences(
     observed: object, wanted: object, secrets: Secrets | None = None, path: str = ""
 ) -> Iterator[Difference]:
-    """Yield the differences between two trees of values. Values that only the cluster knows count as equal."""
+    """Yield the differences between two nested sets of values. Values that are read from the cluster count as equal."""
     if isinstance(wanted, ClusterFact | ObjectValue):
         return
     if isinstance(wanted, SecretValue):
@@ -133,27 +132,29 @@ def value_differences(
             yield from value_differences(observed_child, wanted_child, secrets, child_path)
     elif observed != wanted and not (observed in _EMPTY and wanted in _EMPTY):
         key = path.rpartition(".")[2]
-        yield Difference(path, *cut_to_difference(_masked_text(observed, key), _masked_text(wanted, key), _KEPT))
+        yield Difference(
+            path, *cut_to_difference(_masked_text(observed, key), _masked_text(wanted, key), _MAX_STORED_CHARS)
+        )
 
 
 def _pair_children(observed: object, wanted: object, path: str) -> list[tuple[str, object, object]]:
-    """Return the path, the observed and the wanted value of each child. Empty if the values are compared as a whole."""
+    """Return the path, observed value and wanted value of each child, or nothing if the values are compared whole."""
     if isinstance(wanted, Mapping) and isinstance(observed, Mapping):
         prefix = f"{path}." if path else ""
         return [(f"{prefix}{name}", observed.get(name), wanted.get(name)) for name in {**wanted, **observed}]
     if not isinstance(wanted, list | tuple) or not isinstance(observed, list | tuple):
         return []
-    old = _by_name(observed)
-    new = _by_name(wanted)
-    if old and new and old.keys() != new.keys():  # an entry was added or removed (port, variable)
+    old = _index_by_name(observed)
+    new = _index_by_name(wanted)
+    if old and new and old.keys() != new.keys():  # an entry, such as a port or variable, was added or removed
         return [(f"{path}[{name}]", old.get(name), new.get(name)) for name in new | old]
     if len(wanted) != len(observed):
         return []
     return [(f"{path}[{index}]", observed[index], item) for index, item in enumerate(wanted)]
 
 
-def _by_name(elements: Sequence[object]) -> dict[str, object]:
-    """Return the elements of a list by name. Empty unless each has a unique name without dots."""
+def _index_by_name(elements: Sequence[object]) -> dict[str, object]:
+    """Index a list's elements by name. Return an empty dict unless every element has a unique name without dots."""
     by_name: dict[str, object] = {}
     for element in elements:
         name = element.get("name") if isinstance(element, Mapping) else None
@@ -176,11 +177,11 @@ Group = Literal["add", "change", "remove", "refuse"]
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One step that would change something or would be refused, with the reason.
+    """A step that would change something or be refused, and the reason why.
 
-    `release_differences` are the changed values of a release. `needs` is the name that ``--allow-destructive`` must list to
-    permit the change; empty if it is permitted. `remedy` is the solution for a reason outside the preset, such as lost
-    keys.
+    `differences` holds the changed values of a release. `needs` is the name to pass to ``--allow-destructive`` to
+    permit the change, and is empty if it is already permitted. `remedy` explains how to fix a cause that lies outside
+    the preset, such as lost keys.
     """
 
     step: str
@@ -190,28 +191,29 @@ class Change:
     differences: tuple[Difference, ...] = ()
     needs: str = ""
     remedy: str = ""
-    #: only records that do not identify these clusters say that keys are lost
+    #: Whether the keys are only presumed lost, based on records that do not identify these clusters.
     is_presumed: bool = False
-    #: the diagnosis code of the reason why the cluster would refuse the step, such as ``POD-SECURITY``
+    #: The diagnosis code for why the cluster would reject the step, such as ``POD-SECURITY``.
     obstacle: str = ""
-    #: it stands for a guarded effect of the preset, and not for a step
+    #: Whether this entry represents a guarded effect of the preset rather than a step.
     is_effect: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Preview:
-    """What a deployment would do now: `effects` on the ledger, and the `changes` of releases and objects behind them.
+    """What a deployment would do now: its `effects` on the ledger and the `changes` to releases and objects.
 
-    `notes` are about the version that would run, and about omitted settings. `corrections` would remain available (`RunOptions.corrections`).
+    `notes` describe the version that would run and any omitted settings. `corrections` lists the corrections that would
+    still be available afterwards (see `RunOptions.corrections`).
     """
 
     effects: tuple[Effect, ...] = ()
     changes: tuple[Change, ...] = ()
     notes: tuple[str, ...] = ()
     corrections: tuple[AvailableCorrection, ...] = ()
-    #: sentences about the manual changes that the run leaves alone
+    #: Descriptions of the manual changes that the run would leave in place.
     manual_changes: tuple[str, ...] = ()
-    #: the value for `RunOptions.shown` after the user has confirmed this preview
+    #: The value to pass as `RunOptions.shown` once the user has confirmed this preview.
     shown: ShownEffects | None = field(default=None, compare=False, repr=False, kw_only=True)
 
 
@@ -219,9 +221,9 @@ class Preview:
 async def compare_deployment(
     network: Network, options: RunOptions, parts: Backends | None = None, plan: Plan | None = None
 ) -> AsyncIterator[tuple[Proposal, StepTools]]:
-    """Observe and decide as a deployment does, without a run and without the rights to deploy. Raises BevelError.
+    """Compute a deployment's proposal without starting a run or requiring permission to deploy. Raises BevelError.
 
-    The gate's refusals are in the proposal. Only a conflict with another network is raised.
+    Refusals of destructive changes are returned in the proposal. Only a conflict with another network is raised.
     """
     network = network if plan else read_versions(network)
     backends = parts or Backends()
@@ -247,17 +249,17 @@ async def compare_deployment(
 async def find_changes(
     network: Network, plan: Plan | None = None, options: RunOptions | None = None, *, parts: Backends | None = None
 ) -> list[Change]:
-    """Return the changes of `preview_deployment`."""
+    """Return the changes that a deployment would make. This is a shortcut for `preview_deployment`."""
     return list((await preview_deployment(network, plan, options, parts=parts)).changes)
 
 
 async def preview_deployment(
     network: Network, plan: Plan | None = None, options: RunOptions | None = None, *, parts: Backends | None = None
 ) -> Preview:
-    """Compare `plan` with the clusters. If it is None, the plan is made from the state that the clusters have recorded.
+    """Compare `plan` with the clusters and return what a deployment would do.
 
-    Raises the same BevelErrors as a deployment before its first change, except for destructive changes without
-    permission. These are in the result.
+    If `plan` is None, it is built from the state recorded in the clusters. Raises the same BevelErrors that a
+    deployment would raise before its first change, except that unapproved destructive changes are listed in the result.
     """
     with share_connections():
         async with compare_deployment(network, options or RunOptions(), parts, plan) as (proposal, tools):
@@ -279,13 +281,16 @@ async def preview_deployment(
 
 
 async def preview_removal(network: Network, options: RunOptions) -> Preview:
-    """Return what `destroy` would do. A purge that lacks a consent is in the result. Raises BevelError for other refusals."""
+    """Return what `destroy` would do.
+
+    A purge that still needs the user's consent is listed in the result. Other refusals raise BevelError.
+    """
     async with propose(network, options, "destroy") as (proposal, clusters):
         if proposal.conflict is not None:
             raise proposal.conflict
         loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.is_about_state)
         compared = await apply_rule(add_removal_effects, proposal, clusters, {UnpackedRecord: unpack_record})
-        removals = [Change(step.id, "remove", "the network is removed", "remove") for step in proposal.removed]
+        removals = [Change(step.id, "remove", "the network is being removed", "remove") for step in proposal.removed]
         refused = [
             replace(_describe_refusal(each), needs=each.effect.name, is_effect=True)
             for each in proposal.refusals
@@ -307,12 +312,16 @@ async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:
         cause = f"it no longer exists, and neither do its organizations ({', '.join(organizations)})"
         changes.append(Change(name, "remove", cause, "remove"))
     for name in proposal.revoking:
-        changes.append(Change(f"revocations/{name}", "update", "its channels get the revocation lists that they lack"))
-    return _add_obstacles(changes, proposal.obstacles) + [_removal_change(proposal, step) for step in proposal.removed]
+        changes.append(
+            Change(f"revocations/{name}", "update", "missing revocation lists will be added to its channels")
+        )
+    return _add_obstacles(changes, proposal.obstacles) + [
+        _describe_removal(proposal, step) for step in proposal.removed
+    ]
 
 
 async def _list_step_changes(proposal: Proposal, tools: StepTools, refused_names: Collection[object]) -> list[Change]:
-    """Return the changes of the plan's steps, except those of the refused organizations."""
+    """Return the changes made by the plan's steps, skipping the organizations in `refused_names`."""
     replacements = [refusal for refusal in proposal.refusals if refusal.effect.action == "replace-release"]
     remedies = {step_id: refusal.remedy for refusal in replacements for step_id in refusal.effect.steps}
     changes = []
@@ -329,7 +338,7 @@ async def _list_step_changes(proposal: Proposal, tools: StepTools, refused_names
 
 
 def _add_obstacles(changes: list[Change], obstacles: Iterable[Obstacle]) -> list[Change]:
-    """Add a refusal for each certain obstacle, and the others to the causes of their steps."""
+    """Add a refusal for each certain obstacle, and append the uncertain ones to their step's cause as warnings."""
     for obstacle in obstacles:
         if obstacle.is_certain:
             changes = [*changes, Change(obstacle.step, "refuse", str(obstacle), "refuse", obstacle=obstacle.code)]
@@ -353,7 +362,7 @@ async def _describe_change(proposal: Proposal, tools: StepTools, step: Step, dec
 
 
 def _describe_refusal(refusal: Refusal) -> Change:
-    """Return a refusal that follows from the state of the network."""
+    """Convert a refusal caused by the network's state into a `Change`."""
     effect = refusal.effect
     place = f"{effect.cluster}/{effect.namespace}".rstrip("/")
     return Change(
@@ -373,7 +382,7 @@ def _list_destructive_changes(proposal: Proposal) -> Iterator[Change]:
         yield Change(effect.path or effect.subject, action, effect.reason, group, differences, needs, is_effect=True)
 
 
-def _removal_change(proposal: Proposal, step: Step) -> Change:
+def _describe_removal(proposal: Proposal, step: Step) -> Change:
     needs = next((refusal.effect.name for refusal in proposal.refusals if step.id in refusal.effect.steps), "")
     if not is_harmless(step) and begins_new_ledger(proposal.effects) and GENESIS not in proposal.command.allowed:
         needs = GENESIS

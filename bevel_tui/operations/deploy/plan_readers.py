@@ -1,4 +1,4 @@
-"""The readers for `plan.running.questions`: what the decision of a plan asks that no API server answers."""
+"""Readers for the queries in `plan.running.questions`, which planning needs but the Kubernetes API cannot serve."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ from bevel_tui.plan.running.step_questions import UnpackedRecord
 from bevel_tui.plan.running.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import Code
 
-#: seconds for a look at a cluster that the run does not need
-_LOOK = 15
+#: The timeout for inspecting a cluster that the run does not otherwise need.
+_INSPECT_TIMEOUT_SECONDS = 15
 
 
 def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, backends: BackendFactories) -> Readers:
-    """Return the readers for the questions that no API server answers."""
+    """Return the readers for queries that do not go to the Kubernetes API, keyed by query type."""
 
     async def connect(question: FormerCluster) -> None:
         opened, failures = await connect_each(
@@ -46,14 +46,14 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
         return await read_chain_height(question.network, question.steps, clusters)
 
     async def read_dns(question: HasDnsRecords) -> bool:
-        from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records  # only a removal asks
+        from bevel_tui.operations.deploy.dns.dns_cleanup import has_dns_records  # only needed by removals
 
         reach = backends.reach(question.network, options)
         return await has_dns_records(reach, question.step, question.gateway, clusters[question.step.cluster])
 
     return {
         FormerCluster: connect,
-        OtherCluster: partial(_look_at_cluster, options, backends),
+        OtherCluster: partial(_inspect_cluster, options, backends),
         FindPredecessor: partial(read_predecessor, options.kubeconfig),
         LedgerMembers: partial(backends.members, clusters),
         NewestBlocks: read_blocks,
@@ -63,17 +63,17 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
     }
 
 
-async def _look_at_cluster(options: RunOptions, backends: BackendFactories, question: OtherCluster) -> Running:
+async def _inspect_cluster(options: RunOptions, backends: BackendFactories, question: OtherCluster) -> Running:
     name = question.name
     network = question.network
-    asked = [each for namespace in question.namespaces for each in list_namespace_questions(name, namespace)]
-    asked += [OneObject(name, ref) for ref in (SYSTEM, inventory_ref(network.name), founding_ref(network.name))]
+    queries = [each for namespace in question.namespaces for each in list_namespace_questions(name, namespace)]
+    queries += [OneObject(name, ref) for ref in (SYSTEM, inventory_ref(network.name), founding_ref(network.name))]
     clusters: dict[str, ConnectedCluster] = {}
     try:
-        async with asyncio.timeout(_LOOK):
+        async with asyncio.timeout(_INSPECT_TIMEOUT_SECONDS):
             clusters = await connect_all(network, [name], options.kubeconfig, backends.connect)
-            return await read_answers(asked, begin_observation(network, clusters), clusters, {})
+            return await read_answers(queries, begin_observation(network, clusters), clusters, {})
     except TimeoutError:
-        raise NoAnswer(Code.CLUSTER_UNREACHABLE, f"Cluster {name} does not respond.") from None
+        raise NoAnswer(Code.CLUSTER_UNREACHABLE, f"Cluster {name} is not responding.") from None
     finally:
         await close_connections(clusters.values())

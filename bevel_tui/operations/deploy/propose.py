@@ -1,4 +1,4 @@
-"""Observe and decide: the part that all commands share. Nothing here changes a cluster or starts a run."""
+"""The observe and decide phases that all commands share. Nothing here changes a cluster or starts a run."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from bevel_tui.tasks import gather_all
 
 
 def make_command(name: CommandName, options: RunOptions, plan: Plan | None = None, scope: Scope = "plan") -> Command:
-    """Return the command with those options that its decision depends on."""
+    """Build a `Command` from the options that affect its decisions."""
     return Command(
         name,
         scope=scope,
@@ -48,7 +48,10 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
 
 
 def list_used_clusters(network: Network, command: Command) -> set[str]:
-    """Return the clusters that a command connects to. Raises BevelError(PRESET_INVALID) before any of them is asked."""
+    """Return the names of the clusters that a command connects to.
+
+    Raises BevelError(PRESET_INVALID) for an invalid preset, so that no cluster is contacted in that case.
+    """
     if command.plan is None:
         refuse_invalid_preset(network, command.planner)
         names = list_own_clusters(network)
@@ -64,7 +67,10 @@ async def make_proposal(
     options: RunOptions,
     backends: BackendFactories,
 ) -> Proposal:
-    """Observe and decide. Clusters that only the last deployment used are added to `clusters`. Raises BevelError."""
+    """Observe the clusters and return a proposal for the command. Raises BevelError.
+
+    Clusters that only the previous deployment used are connected too, and added to `clusters`.
+    """
     running = await observe(network, clusters, command, list_readers(clusters, options, backends))
     return decide(network, running, command)
 
@@ -78,9 +84,10 @@ async def make_partial_proposal(
     *,
     lacks_clusters: bool,
 ) -> Proposal:
-    """Like `make_proposal`, for commands that only read and must work with what the user may see.
+    """Like `make_proposal`, but for read-only commands that have to work with limited permissions.
 
-    Without the keys, the state of the network is not judged. Without the records, the plan is that of the preset.
+    If the keys cannot be read, the network's state is not evaluated. If the records cannot be read, the plan is built
+    from the preset alone.
     """
     for name in dict.fromkeys((command.name, "read")):
         try:
@@ -100,9 +107,9 @@ async def make_partial_proposal(
 async def propose(
     network: Network, options: RunOptions, name: CommandName
 ) -> AsyncIterator[tuple[Proposal, dict[str, ConnectedCluster]]]:
-    """Connect, observe and decide. Yields the proposal and the open clusters. Raises BevelError.
+    """Connect to the clusters, and yield a proposal together with the open connections. Raises BevelError.
 
-    The commands ``read`` and ``check`` go on without clusters that cannot be used, as long as one can.
+    The ``read`` and ``check`` commands skip unusable clusters, as long as at least one cluster is usable.
     """
     command = make_command(name, options)
     backends = Backends()
@@ -122,13 +129,19 @@ async def propose(
 async def check_state(
     network: Network, clusters: Mapping[str, ConnectedCluster], planner: Planner
 ) -> list[CheckResult]:
-    """Return a failed check for each state that would block a deployment. Raises BevelError if that cannot be read."""
+    """Return a failed check for each condition that would block a deployment.
+
+    Raises BevelError if the network's state cannot be read.
+    """
     proposal = await make_proposal(network, dict(clusters), Command("check", planner=planner), RunOptions(), Backends())
     return await list_failed_checks(proposal, clusters)
 
 
 async def list_failed_checks(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> list[CheckResult]:
-    """Return the refusals of the network's state as checks. None counts while another run changes the network."""
+    """Convert the proposal's state-related refusals into failed checks.
+
+    Return an empty list while another run is changing the network.
+    """
     checks = describe_as_checks(proposal)
     with contextlib.suppress(ApiError):
         if checks and any(

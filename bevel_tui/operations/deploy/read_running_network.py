@@ -1,4 +1,4 @@
-"""Completes a preset from the records of its running network, for commands that do not deploy."""
+"""Fill in a preset from the records of its running network, for commands other than `deploy`."""
 
 from __future__ import annotations
 
@@ -29,14 +29,14 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.tasks import run_tasks
 
-#: seconds for an inventory that may replace example domains
-_PATIENCE = 10.0
+#: How long to wait for an inventory, which may replace the preset's example domains.
+_INVENTORY_TIMEOUT_SECONDS = 10.0
 
 
 async def read_decided_network(network: Network, kubeconfig: str | None = None) -> Network:
-    """Return the Network with the domains that are decided in its clusters. Clusters that cannot be read decide nothing."""
+    """Return the network with its domains resolved from its clusters. Clusters that cannot be read are ignored."""
     if not network.has_undecided_domains:
-        applied = await _read_first_inventory(network, kubeconfig)  # it may replace example domains
+        applied = await _read_first_inventory(network, kubeconfig)  # may replace example domains
         return network if applied is None else use_recorded_domains(network, (applied,))
     plan = build(network)
 
@@ -53,15 +53,16 @@ async def read_decided_network(network: Network, kubeconfig: str | None = None) 
 
 
 async def read_past(network: Network, options: RunOptions) -> Past | None:
-    """Connect to this operator's clusters and return the permanent facts of a network. Raises BevelError."""
+    """Connect to this operator's clusters and return the network's recorded state, if any. Raises BevelError."""
     async with open_clusters(network, list_own_clusters(network), options.kubeconfig) as clusters:
         return await evaluate(partial(recall_past, network), begin_observation(network, clusters), clusters)
 
 
 async def read_running_defaults(network: Network, kubeconfig: str | None = None) -> Network:
-    """Return the Network with what its preset omits as it was deployed, for pods that commands add to its namespaces.
+    """Return the network with omitted settings filled in as they were deployed.
 
-    Without an inventory, the network counts as new.
+    Commands need these settings for the pods that they add to the network's namespaces. If there is no inventory, the
+    defaults for a new network are used.
     """
     if is_resolved(network):
         return network
@@ -69,13 +70,16 @@ async def read_running_defaults(network: Network, kubeconfig: str | None = None)
 
 
 async def read_deployed_network(network: Network, kubeconfig: str | None = None) -> Network | None:
-    """Return the preset that the clusters of a Network store, with its contexts. None if no cluster that responds has one."""
+    """Return the preset stored in the network's clusters, using the contexts of `network`.
+
+    Return None if none of the clusters that respond has one.
+    """
     deployed = await _read_first_inventory(network, kubeconfig)
     return None if deployed is None else use_access_of(network, deployed)
 
 
 async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
-    """Whether releases of this operator's organizations are installed. Raises BevelError and ApiError."""
+    """Return whether any of this operator's organizations has a release installed. Raises BevelError or ApiError."""
     own = [organization for organization in network.organizations if organization.managed]
     async with open_clusters(network, list_own_clusters(network), kubeconfig) as clusters:
         for organization in own:
@@ -86,26 +90,26 @@ async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
 
 
 async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Network | None:
-    """Return the Network of the first inventory of a deployment that arrives, so that a lost cluster delays no command.
+    """Return the network from the first live inventory to arrive, so that an unreachable cluster causes no delay.
 
-    Without one, that of a stopped network counts, or that of a backup.
+    If there is no live inventory, fall back to that of a stopped network or a backup.
     """
     used = list_own_clusters(network)
-    readings = [
+    reads = [
         _read_history(network.name, cluster.context, cluster.kubeconfig or kubeconfig)
         for cluster in network.clusters
         if cluster.name in used
     ]
     histories = []
-    async with run_tasks(*readings) as tasks:
-        with suppress(TimeoutError):  # the command reports the clusters that do not respond
-            async with time_limit(_PATIENCE):
-                for reading in asyncio.as_completed(tasks):
-                    histories.append(await reading)
+    async with run_tasks(*reads) as tasks:
+        with suppress(TimeoutError):  # the command itself reports unresponsive clusters
+            async with time_limit(_INVENTORY_TIMEOUT_SECONDS):
+                for read in asyncio.as_completed(tasks):
+                    histories.append(await read)
                     if histories[-1].inventory and not histories[-1].inventory_backup:
                         break
             await wait_for_logins()
-    with suppress(BevelError):  # of a newer version, which the command reports
+    with suppress(BevelError):  # written by a newer version; the command reports that
         if recorded_state.select_inventory(histories):
             return recorded_state.recall_network(network.name, histories)
     return None

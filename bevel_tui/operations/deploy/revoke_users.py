@@ -1,4 +1,7 @@
-"""Execute the revocations that `plan.decide.steps.revocations` has planned. They follow the steps, because a new channel needs the lists too."""
+"""Perform the revocations planned by `plan.decide.steps.revocations`.
+
+They run after the plan's steps, because newly created channels need the revocation lists too.
+"""
 
 from __future__ import annotations
 
@@ -14,8 +17,13 @@ from bevel_tui.records.events import Notice
 
 
 async def begin_revocations(run: Run) -> None:
-    """Store that channels may lack lists, so that the next run checks them if this one fails. Raises BevelError and ApiError."""
-    for org in await read_own_organizations(run.network, run.clusters) if run.proposal.revoking else ():
+    """Mark all channels as possibly missing revocation lists, so that the next run checks them if this one fails.
+
+    Raises BevelError or ApiError.
+    """
+    if not run.proposal.revoking:
+        return
+    for org in await read_own_organizations(run.network, run.clusters):
         if org.organization.name in run.proposal.revoking:
             record = await read_record(org)
             record.channels = set()
@@ -23,45 +31,48 @@ async def begin_revocations(run: Run) -> None:
 
 
 async def apply_revocations(run: Run) -> None:
-    """Revoke as the effects have announced, and give every channel the lists. Raises BevelError and ApiError."""
+    """Perform the revocations announced in the effects, and publish the lists to every channel.
+
+    Raises BevelError or ApiError.
+    """
     if run.proposal.former_state is None:
         return
     consents = [effect.name for effect in run.proposal.effects if effect.is_guarded]
     tolerated = [effect.name for effect in run.proposal.effects if effect.code == USER_STAYS]
     for org in await read_own_organizations(run.network, {name: run.clusters[name] for name in run.leases}):
-        await _settle_organization(
+        await _revoke_in_organization(
             run, org, select_subjects(consents, USER, org), select_subjects(tolerated, USER, org)
         )
 
 
-async def _settle_organization(run: Run, org: OrganizationRenewal, consented: set[str], tolerated: set[str]) -> None:
+async def _revoke_in_organization(run: Run, org: OrganizationRenewal, consented: set[str], tolerated: set[str]) -> None:
     name = org.organization.name
     record = await read_record(org)
 
-    def list_open_users() -> set[str]:
-        # a user whom this run has enrolled again has the attributes that the CA remembered
+    def list_pending_users() -> set[str]:
+        # A user that this run re-enrolled still has the attributes stored in the CA.
         outdated = list_deviations(org).keys() & org.own.list_users(org.organization).keys()
         return list_unfinished(org, record) | (outdated - tolerated)
 
     async def revoke(users: set[str], identities: list[str], serials: list[int]) -> None:
-        subjects = ", ".join([*sorted(users), *(["strangers"] if identities or serials else [])])
+        subjects = ", ".join([*sorted(users), *(["unknown identities"] if identities or serials else [])])
         run.emit(Notice(cluster=org.access.name, text=f"{name} is revoking the certificates of {subjects}."))
         await revocation.revoke(org, record, users, identities, serials)
-        text = f"The channels of {name} refuse the revoked certificates of {subjects}."
-        staying = ", ".join(sorted(users & org.own.list_users(org.organization).keys()))
-        if staying:
-            text += f" Give applications the new keys of {staying} (`bevel-tui connect`)."
-        run.emit(Notice(cluster=org.access.name, text=f"{text} Make a new backup.", code="revoked"))
+        text = f"The channels of {name} now reject the revoked certificates of {subjects}."
+        reenrolled = ", ".join(sorted(users & org.own.list_users(org.organization).keys()))
+        if reenrolled:
+            text += f" Update your applications with the new keys for {reenrolled} (`bevel-tui connect`)."
+        run.emit(Notice(cluster=org.access.name, text=f"{text} Take a new backup.", code="revoked"))
 
-    users = consented | list_open_users()
-    (identities, serials) = list_strangers(run.proposal, org, record)
+    users = consented | list_pending_users()
+    identities, serials = list_strangers(run.proposal, org, record)
     if users or identities or serials:
         await revoke(users, identities, serials)
     elif not is_published(org, record):
         await publish_lists(org, record)
-    users = list_open_users()
-    if users:  # the channels knew more than the record
+    users = list_pending_users()
+    if users:  # the channels had revocations that the record did not
         await revoke(users, [], [])
-    users = list_open_users()
+    users = list_pending_users()
     if users:
-        raise renewal_error(f"The CA of {name} did not give {', '.join(sorted(users))} the preset's attributes.")
+        raise renewal_error(f"{name}'s CA did not assign the preset's attributes to {', '.join(sorted(users))}.")

@@ -1,4 +1,4 @@
-"""Execution of one step, by its kind. Errors become results, so a failed step does not end the run."""
+"""Run a single step according to its kind, converting errors into results so that a failure does not end the run."""
 
 from __future__ import annotations
 
@@ -25,10 +25,12 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.records.text.shell import in_context
 
-#: errors of this machine: no disk space, too many open files, no permissions for the temporary folder
-_HERE = frozenset({errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EMFILE, errno.ENFILE, errno.EACCES, errno.ENOMEM})
-_ROOM = "Free up disk space or set TMPDIR to a folder with enough free space, then run the same command again. Completed steps are skipped."
-#: by the kind of a step, its function. Only a release holds a slot and needs to know its timeout
+#: Errors caused by this machine, such as a full disk, too many open files or an unwritable temporary directory.
+_LOCAL_ERRNOS = frozenset(
+    {errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EMFILE, errno.ENFILE, errno.EACCES, errno.ENOMEM}
+)
+_DISK_SPACE_REMEDY = "Free up disk space or set TMPDIR to a folder with enough free space, then run the same command again. Completed steps are skipped."
+#: The function for each kind of step. Releases are handled separately, because only they need their slot and timeout.
 _PERFORMERS: Mapping[str, Callable[[RunContext, Any], Awaitable[Result]]] = {
     "namespace": object_steps.create_namespace,
     "secret": object_steps.write_secret,
@@ -43,21 +45,21 @@ _PERFORMERS: Mapping[str, Callable[[RunContext, Any], Awaitable[Result]]] = {
 async def carry_out(
     ctx: RunContext, step: Step, hold: TaskHold, budget: float | None, *, again: bool = False
 ) -> Result:
-    """Carry out a step.
+    """Run a step and return its result. Errors other than cancellation are reported in the result.
 
-    `budget` is its timeout in seconds, which also limits Helm's hooks. `again` means that the step has failed before,
-    so the clusters are read again first. Raises only cancellation errors.
+    `budget` is the step's timeout in seconds, which also limits Helm's hooks. Set `again` when retrying a failed step,
+    so that the clusters are re-read first.
     """
     if not step.managed and step.id not in ctx.handoffs.awaited_steps:
-        return Result("skipped", "run by its owner", is_foreign=True)
-    began = asyncio.get_running_loop().time()
+        return Result("skipped", "run by another operator", is_foreign=True)
+    started = asyncio.get_running_loop().time()
 
-    async def attempt(after_silence: bool) -> Result:
+    async def attempt(after_outage: bool) -> Result:
         if not step.managed:
             return await wait_for_bundle.perform(ctx, step)
-        if again or after_silence:
+        if again or after_outage:
             await decide_steps_again(ctx, step.id)
-        remaining_budget = None if budget is None else budget - (asyncio.get_running_loop().time() - began)
+        remaining_budget = None if budget is None else budget - (asyncio.get_running_loop().time() - started)
         if isinstance(step, ReleaseStep):
             return await _perform_release(ctx, step, hold, remaining_budget)
         return await _PERFORMERS[step.kind](ctx, step)
@@ -67,22 +69,22 @@ async def carry_out(
     except BevelError as error:
         if error.code in {Code.CHART_MISSING, Code.CHART_RENDER, Code.ACCESS_DENIED}:
             ctx.progress.codes.add(error.code)
-        remedy = in_context(error.remedy, _context_of(ctx, step))
+        remedy = in_context(error.remedy, _get_context(ctx, step))
         return Result.failed(" ".join((error.message, *error.details)), remedy, code=error.code)
     except ApiError as error:
         return _explain_api_error(ctx, step, error)
     except OSError as error:
-        if error.errno not in _HERE:  # other errors, such as TimeoutError, are handled by the executor
+        if error.errno not in _LOCAL_ERRNOS:  # the scheduler handles the rest, such as TimeoutError
             raise
         file_name = f"{error.filename}: " if error.filename else ""
-        return Result.failed(f"This machine: {file_name}{error.strerror}", _ROOM)
+        return Result.failed(f"Error on this machine: {file_name}{error.strerror}", _DISK_SPACE_REMEDY)
     return _record_result(ctx, step, result)
 
 
 async def _perform_release(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: float | None) -> Result:
     if ctx.decisions[step.id].action == "none" and ctx.decisions[step.id].ready:
         return Result("unchanged")
-    from bevel_tui.operations.deploy.install import release_step  # a run without changes needs none of its modules
+    from bevel_tui.operations.deploy.install import release_step  # imported lazily: no-op runs don't need it
 
     return await release_step.perform(ctx, step, hold, budget)
 
@@ -92,12 +94,12 @@ def _explain_api_error(ctx: RunContext, step: Step, error: ApiError) -> Result:
         return Result("cancelled", "stopped")
     if error.status == 401:
         ctx.progress.codes.add(Code.ACCESS_DENIED)
-    later = "Run the same command again when the cluster responds. Completed steps are skipped."
-    return explain_api_error(_context_of(ctx, step), error, later)
+    remedy = "Run the same command again when the cluster responds. Completed steps are skipped."
+    return explain_api_error(_get_context(ctx, step), error, remedy)
 
 
 def _record_result(ctx: RunContext, step: Step, result: Result) -> Result:
-    """Note what the step has changed, and return the result that the run reports."""
+    """Record what the step changed, and return the result to report."""
     if result.outcome == "ok" and step.kind in {"namespace", "secret", "keys"}:
         ctx.record_change(step)
     if result.outcome == "unchanged" and gateway_step.is_gateway_new(ctx, step):
@@ -107,13 +109,13 @@ def _record_result(ctx: RunContext, step: Step, result: Result) -> Result:
     return result
 
 
-def _context_of(ctx: RunContext, step: Step) -> str:
-    """Return the context of the first cluster in which the step acts."""
+def _get_context(ctx: RunContext, step: Step) -> str:
+    """Return the kubeconfig context of the first cluster that the step acts in."""
     return next((ctx.clusters[name].context for name in acting_in(step) if name in ctx.clusters), step.cluster)
 
 
 def _report_ready_handoffs(ctx: RunContext, step: Step) -> None:
-    """Notify the user of handoffs that are now ready for other operators. A run without changes need not repeat that."""
+    """Tell the user about handoffs that are now ready for other operators, unless the run has changed nothing."""
     for name in ctx.handoffs.notices.finished(step.id):
         if ctx.progress.changed:
             ctx.emit(Notice(text=f"Ready for {name}: bevel-tui handoff export --for {name}"))

@@ -1,4 +1,4 @@
-"""The readers for `plan.running.step_questions`: what the decision of a step asks about charts, passwords, logs and zones."""
+"""Readers for the queries in `plan.running.step_questions`, which cover charts, passwords, logs and DNS zones."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ClusterFact, ReleaseStep
 from bevel_tui.tasks import gather_all
 
-#: the number of log lines that are searched for lost blocks
+#: How many log lines to search for lost blocks.
 _LOG_LINES = 200
 
 
@@ -60,13 +60,13 @@ async def _locate_charts(tools: StepTools, question: PlannedCharts) -> dict[str,
 
 
 async def _keep_placeholders(running: Running, tools: StepTools, releases: Sequence[ReleaseStep]) -> None:
-    """Let a network that was installed from placeholders keep them.
+    """Keep using placeholder charts for a network that was installed from them.
 
-    A simulated cluster gets Bevel's charts as soon as they are cached. But no real cluster would ever see an upgrade from a
-    placeholder to the real chart.
+    Simulated clusters normally use Bevel's charts as soon as they are cached, but an upgrade from a placeholder to the
+    real chart could never happen in a real cluster.
     """
     charts = tools.charts
-    if not isinstance(charts, ReleaseCharts):  # a program may have given the run other charts
+    if not isinstance(charts, ReleaseCharts):  # API callers can supply their own chart provider
         return
     cached = [step for step in releases if charts.uses_cache(step)]
 
@@ -87,7 +87,7 @@ def _has_placeholder(running: Running, step: ReleaseStep) -> bool:
 
 
 async def digest_patched_chart(charts: ChartProvider, step: ReleaseStep) -> str:
-    """Return the value of the label `PATCHED`. Raises BevelError."""
+    """Return the digest of the step's patched chart, for use in the `PATCHED` label. Raises BevelError."""
     if not isinstance(charts, ReleaseCharts):
         return "none"
     return (await charts.digest_patched(step)).removeprefix("sha256:")[:LENGTH]
@@ -96,9 +96,9 @@ async def digest_patched_chart(charts: ChartProvider, step: ReleaseStep) -> str:
 async def render_step(
     tools: StepTools, step: ReleaseStep, verb: Verb, files: Mapping[str, bytes], plan: Plan | None = None
 ) -> str | None:
-    """Return the manifests of a release, or None if one of its values is not known yet.
+    """Render a release's manifests, or return None if one of its values is not known yet.
 
-    The addresses of gateways are only looked up with a `plan`. Raises BevelError and ApiError.
+    Gateway addresses are only looked up if `plan` is given. Raises BevelError or ApiError.
     """
     access = tools.clusters[step.cluster]
 
@@ -109,9 +109,8 @@ async def render_step(
         return await find_address(fact, name, tools.clusters[name].client, plan)
 
     try:
-        values = await fill_object_values(
-            await fill_cluster_values(step.values, access.client, address_of), access.client
-        )
+        values = await fill_cluster_values(step.values, access.client, address_of)
+        values = await fill_object_values(values, access.client)
     except BevelError as error:
         if error.code is not Code.STEP_FAILED:
             raise
@@ -124,7 +123,7 @@ async def render_step(
 
 
 def list_step_readers(tools: StepTools) -> Readers:
-    """Return the readers that need the tools of a deployment."""
+    """Return the readers for queries that need a deployment's tools, keyed by query type."""
     charts = tools.charts
     helm_slots = asyncio.Semaphore(tools.options.helm_processes)
 

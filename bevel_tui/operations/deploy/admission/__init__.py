@@ -1,1 +1,1 @@
-"""What a cluster would refuse in the middle of a run, found before the first change: pods, quotas and volumes."""
+"""Checks that run before the first change, to catch pods, quotas and volumes that would make a run fail halfway."""

@@ -1,7 +1,7 @@
-"""What the provider of a cluster means for a new gateway and for its domain.
+"""Check a new gateway and its domain against the cluster's cloud provider.
 
-The detected provider only produces messages, and never enters the plan. `clusters[].provider` makes a load balancer of EKS
-public, and another scheme replaces its address, so only the user may set that.
+The detected provider is only used for messages and never affects the plan. Setting `clusters[].provider` makes an EKS
+load balancer public, and changing the scheme gives it a new address, so that choice is left to the user.
 """
 
 from __future__ import annotations
@@ -31,17 +31,17 @@ from bevel_tui.records.survey import Provider
 from bevel_tui.records.text import address_names
 from bevel_tui.tasks import gather_all
 
-#: names that public DNS cannot have, or that belong to nobody (RFC 2606)
+#: Reserved domains that cannot be registered in public DNS (RFC 2606).
 _RESERVED_DOMAIN = re.compile(r"(^|\.)(test|example|invalid|localhost|example\.(com|net|org))$")
 _CLOUDS = ("EKS", "AKS", "GKE", "DOKS")
-#: API groups of the AWS Load Balancer Controller and of EKS Auto Mode
+#: The API groups of the AWS Load Balancer Controller and EKS Auto Mode.
 _CONTROLLER = "elbv2.k8s.aws"
 _AUTO_MODE = "eks.amazonaws.com"
 
 
 @dataclass(frozen=True, slots=True)
 class ApiServer:
-    """What every user may know about a cluster, also about one without nodes."""
+    """Information about a cluster's API server that any user can read, even if the cluster has no nodes."""
 
     version: str = ""
     url: str = ""
@@ -50,20 +50,20 @@ class ApiServer:
 
 @dataclass(frozen=True, slots=True)
 class ApiServerOf(Question[ApiServer]):
-    """The `ApiServer` of a cluster."""
+    """A query for a cluster's `ApiServer` information."""
 
     cluster: str
 
 
 async def read_api_server(client: ClusterClient) -> ApiServer:
-    """Answer `ApiServerOf`. Raises ApiError."""
+    """Read the API server's version, URL and API groups. Raises ApiError."""
     version, apis = await gather_all(client.request("GET", path) for path in ("/version", "/apis"))
     groups = frozenset(group["name"] for group in apis.get("groups", ()))
     return ApiServer(version.get("gitVersion", ""), client.server, groups)
 
 
 def judge_provider(running: Running, network: Network, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    """Return the obstacles for the new ones among the releases of one cluster."""
+    """Return the provider-specific obstacles to installing new releases. All `releases` must be in the same cluster."""
     new_steps = [release.step for release in releases if release.is_new]
     if not new_steps or network.gateway.type == "none":
         return []
@@ -88,25 +88,28 @@ def judge_provider(running: Running, network: Network, releases: Sequence[Planne
 
 
 def _check_scheme(cluster: Cluster, *, is_internal: bool) -> Iterator[Problem]:
-    """[aws-load-balancer-controller: docs/guide/service/annotations.md]"""
+    """Warn if the preset does not say whether an EKS load balancer is public or internal.
+
+    See [aws-load-balancer-controller: docs/guide/service/annotations.md].
+    """
     if cluster.provider == "aws" or has_aws_scheme(cluster.gateway_annotations):
         return
-    result = "public, because the controller that is built into EKS creates it"
+    outcome = "The built-in EKS controller will make it public"
     annotations = f"{AWS_SCHEME}: internal"
     if is_internal:
         annotations += f", {AWS_TARGETS}: {OWN_SOURCE}"
-        result = "internal, as is the default of the cluster's controller, so that only its VPC can reach it"
-    cause = f"the preset does not choose a scheme for the gateway's load balancer on EKS. It will be {result}"
+        outcome = "The cluster's controller makes it internal by default, so it will only be reachable from its VPC"
+    cause = f"the preset does not set a scheme for the gateway's EKS load balancer. {outcome}"
     remedy = (
-        f"For a public one, set `provider: aws` for cluster {cluster.name} in the preset. For an internal one, set "
-        f"`gateway_annotations: {{{annotations}}}` there. Choose now, because another scheme replaces the address."
+        f"To make it public, set `provider: aws` for cluster {cluster.name} in the preset. To make it internal, set "
+        f"`gateway_annotations: {{{annotations}}}` there. Choose now: changing the scheme later changes the address."
     )
     yield make_problem("balancer-scheme", cause, remedy, is_certain=False)
 
 
 def _check_hairpin(cluster: Cluster, *, has_controller: bool) -> Iterator[Problem]:
     if drops_own_traffic(cluster.gateway_annotations, has_controller=has_controller):
-        cause = "an internal network load balancer drops some connections from its own cluster, which the nodes and Jobs need"
+        cause = "an internal network load balancer drops some connections from its own cluster, and nodes and Jobs rely on them"
         remedy = f"Add `{AWS_TARGETS}: {OWN_SOURCE}` to the `gateway_annotations` of cluster {cluster.name}."
         yield make_problem("path-hairpin", cause, remedy, is_certain=False)
 
@@ -114,14 +117,12 @@ def _check_hairpin(cluster: Cluster, *, has_controller: bool) -> Iterator[Proble
 def _check_domain(network: Network, cluster: Cluster, provider: Provider) -> Iterator[Problem]:
     if cluster.domain is None:
         return
-    own_domain = (
-        f"Use a domain of your own: --domain {cluster.name}={cluster.name}.YOUR-DOMAIN, or `clusters[].domain`."
-    )
+    own_domain = f"Use your own domain: --domain {cluster.name}={cluster.name}.YOUR-DOMAIN, or `clusters[].domain`."
     if address_names.is_placeholder(cluster.domain):
         if provider == "EKS" and cluster.existing_gateway is None:
-            cause = "the domain `auto` needs an IP address, but the load balancers of EKS only have host names"
+            cause = "the domain `auto` needs an IP address, but EKS load balancers only have hostnames"
             yield make_problem("DNS-ZONE", cause, own_domain)
     elif provider in _CLOUDS and _RESERVED_DOMAIN.search(cluster.domain) and network.dns_mode(cluster) != "skip":
-        cause = f"{cluster.domain} cannot be in public DNS, and the ledger keeps its host names for ever"
-        remedy = own_domain if provider == "EKS" else f"{own_domain} Without one: --domain auto."
+        cause = f"{cluster.domain} cannot be registered in public DNS, and a ledger's hostnames are permanent"
+        remedy = own_domain if provider == "EKS" else f"{own_domain} If you have none, use --domain auto."
         yield make_problem("DNS-ZONE", cause, remedy, is_certain=False)

@@ -1,8 +1,9 @@
 """Server-side dry runs of the planned workloads, pods and claims.
 
-The API server decides, so Pod Security, LimitRanges, Kyverno, Gatekeeper and every other policy need no model here.
-Only a refusal that the real object would get too is certain. A namespace that does not exist yet cannot be tried, so
-the namespace `default` stands in for it, and refusals that are about that namespace do not count.
+The API server evaluates the objects, so there is no need to model Pod Security, LimitRanges, Kyverno, Gatekeeper or any
+other policy here. A rejection only counts as certain if the real object would be rejected too. Dry runs need an
+existing namespace, so `default` stands in for namespaces that have yet to be created, and rejections that are specific
+to `default` are ignored.
 """
 
 from __future__ import annotations
@@ -36,10 +37,10 @@ from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
 TRIAL_NAMESPACE = "default"
-#: maximum number of parallel requests for a namespace
-_AT_ONCE = 8
-#: maximum number of objects that an obstacle names
-_NAMED = 3
+#: The maximum number of concurrent requests per namespace.
+_MAX_CONCURRENT_REQUESTS = 8
+#: The maximum number of objects listed in one obstacle.
+_MAX_LISTED_OBJECTS = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +50,7 @@ class _Denial:
     message: str
     refusal: AdmissionRefusal | None
     is_certain: bool
-    #: the ServiceAccount of the refused pod
+    #: The ServiceAccount of the rejected pod.
     account: str
 
     @property
@@ -60,20 +61,20 @@ class _Denial:
 
     @property
     def parts(self) -> Mapping[str, str]:
-        """The parts of the message, such as ``policy`` and ``words``."""
+        """The named groups parsed from the message, such as ``policy`` and ``words``."""
         match = self.refusal.words.search(self.message) if self.refusal else None
         return match.groupdict("") if match else {}
 
     @property
     def is_about_namespace(self) -> bool:
-        """Whether the first policy in the message objects to the namespace itself."""
+        """Whether the first policy in the message rejected the object because of its namespace."""
         reason = re.sub(r"(failed at path \S+).*", r"\1", f"{self.parts.get('policy')} {self.parts.get('words')}")
         return self.code == "WH-DENIED" and "namespace" in reason.lower()
 
 
 @dataclass(frozen=True, slots=True)
 class DryRunsOf(Question["DryRun"]):
-    """The dry runs, in `namespace`, of the releases that are planned for the namespaces in `planned`."""
+    """A query that dry-runs, in `namespace`, the releases planned for the namespaces in `planned`."""
 
     cluster: str
     namespace: str
@@ -81,8 +82,8 @@ class DryRunsOf(Question["DryRun"]):
 
 
 async def try_releases(access: ConnectedCluster, question: DryRunsOf, releases: Iterable[PlannedRelease]) -> DryRun:
-    """Answer `DryRunsOf`, with one release of each model. Raises ApiError if the cluster does not respond."""
-    trials = _Trials(access)
+    """Dry-run one representative of each group of similar releases. Raises ApiError if the cluster does not respond."""
+    trials = _DryRunner(access)
     first: dict[tuple[str, bool], PlannedRelease] = {}
     for release in releases:
         if release.step.cluster == access.name and release.step.namespace in question.planned:
@@ -97,13 +98,13 @@ async def try_releases(access: ConnectedCluster, question: DryRunsOf, releases: 
 
 
 @dataclass(slots=True)
-class _Trials:
-    """Sends the requests for one namespace."""
+class _DryRunner:
+    """Sends the dry-run requests for one namespace and collects the results."""
 
     access: ConnectedCluster
     admitted: dict[tuple[str, str], Pod] = field(default_factory=dict)
     denials: list[_Denial] = field(default_factory=list)
-    _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_AT_ONCE))
+    _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS))
 
     async def try_workload(self, release: PlannedRelease, workload: Workload) -> None:
         subject = f"{workload.kind} {workload.name}"
@@ -131,29 +132,35 @@ class _Trials:
             status = error.status
         account = missing_account or Pod(obj).pod_spec.service_account or "default"
         if "error looking up service account" in message and not missing_account:
-            # the first release of the namespace creates it
+            # The ServiceAccount will be created by the namespace's first release, so retry without it.
             spec = {key: value for key, value in obj["spec"].items() if not key.startswith("serviceAccount")}
             return await self._try_object(release, subject, {**obj, "spec": spec}, missing_account=account)
         refusal = find_refusal(message)
         if refusal is None and status != 422 and advise_limit_range(message, None) is None:
-            return None  # it exists already, or the user may not create it
-        if "exceeded quota" not in message:  # `quotas` adds up all pods, and subtracts those that they replace
-            is_certain = _is_certain(message, status, refusal, lacks_account=bool(missing_account))
+            return None  # the object already exists, or the user is not allowed to create it
+        if "exceeded quota" not in message:  # quotas are checked in `quotas`, which accounts for replaced pods
+            is_certain = _is_certain(message, status, refusal, omitted_account=bool(missing_account))
             self.denials.append(_Denial(release.step.id, subject, message, refusal, is_certain, account))
         return None
 
 
-def _is_certain(message: str, status: int, refusal: AdmissionRefusal | None, *, lacks_account: bool) -> bool:
-    """Whether the real object would be refused too. `lacks_account`: the trial omitted the pod's ServiceAccount."""
+def _is_certain(message: str, status: int, refusal: AdmissionRefusal | None, *, omitted_account: bool) -> bool:
+    """Return whether the real object would be rejected too.
+
+    `omitted_account` means that the dry run was sent without the pod's ServiceAccount.
+    """
     if "failed calling webhook" in message or (refusal is None and status == 422):
         return False
     depends_on_account = (refusal is not None and refusal.code == "POD-SCC") or "account" in message.lower()
-    return not (lacks_account and depends_on_account)
+    return not (omitted_account and depends_on_account)
 
 
 @dataclass(frozen=True, slots=True)
 class DryRun:
-    """The answers for one namespace. `admitted` has the pods with the server's defaults, by model and workload name."""
+    """The dry-run results for one namespace.
+
+    `admitted` holds the accepted pods with the server's defaults applied, keyed by model release and workload name.
+    """
 
     cluster: str
     context: str
@@ -162,28 +169,31 @@ class DryRun:
     denials: tuple[_Denial, ...]
 
     def list_obstacles(self) -> list[Obstacle]:
-        """Return one obstacle for each policy that has refused something."""
+        """Return one obstacle for each policy that rejected an object."""
         return [self._describe(denials, self.namespace) for denials in _group_by_policy(self.denials)]
 
     def list_general_obstacles(self, planned: str, has_own_level: bool) -> list[Obstacle]:
-        """Return warnings for the namespace that this one stands in for. `has_own_level`: this one has a label for Pod Security."""
+        """Return warnings for the rejections that probably also apply to `planned`, a namespace yet to be created.
+
+        `has_own_level` means that the namespace used for the dry run has its own Pod Security label.
+        """
         own_codes = ("QUOTA", "LIMIT", "POD-SECURITY") if has_own_level else ("QUOTA", "LIMIT")
         general = [denial for denial in self.denials if denial.code not in own_codes and not denial.is_about_namespace]
         obstacles = []
         for denials in _group_by_policy(general):
             obstacle = self._describe(denials, planned)
             cause = (
-                f"{obstacle.problem.cause} (tried in namespace {self.namespace}, because {planned} does not exist yet)"
+                f"{obstacle.problem.cause} (tested in namespace {self.namespace} because {planned} does not exist yet)"
             )
             obstacles.append(replace(obstacle, problem=replace(obstacle.problem, cause=cause, severity="warning")))
         return obstacles
 
     def _describe(self, denials: Sequence[_Denial], namespace: str) -> Obstacle:
         code = denials[0].code
-        # the level must admit all pods of the namespace
+        # The suggested Pod Security level must admit every pod in the namespace.
         worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
         why = f"the API server rejects them: {worst.message}"
-        remedy = "Correct `pods` in the preset."
+        remedy = "Fix the `pods` section of the preset."
         if worst.refusal is not None:
             explanation = explain_refusal(worst.refusal, worst.message, namespace, worst.account)
             why = explanation.cause
@@ -196,12 +206,12 @@ class DryRun:
             elif "failed calling webhook" in worst.message:
                 remedy = "Check that the webhook's pods are running."
         elif (limit_range := advise_limit_range(worst.message, namespace)) is not None:
-            why = "a ResourceQuota requires resources that they do not state"
+            why = "a ResourceQuota requires resource requests or limits that are not set"
             command = limit_range.command.replace("--context CONTEXT", kubectl(self.context).removeprefix("kubectl "))
             remedy = f"{limit_range.text} To create the LimitRange, run: {command}"
         subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
-        more = f" and {len(subjects) - _NAMED} more" if len(subjects) > _NAMED else ""
-        cause = f"{', '.join(subjects[:_NAMED])}{more} cannot get pods in namespace {namespace}: {why}"
+        more = f" and {len(subjects) - _MAX_LISTED_OBJECTS} more" if len(subjects) > _MAX_LISTED_OBJECTS else ""
+        cause = f"{', '.join(subjects[:_MAX_LISTED_OBJECTS])}{more} cannot create pods in namespace {namespace}: {why}"
         return Obstacle(self.cluster, worst.step, make_problem(code, cause, remedy, is_certain=worst.is_certain))
 
 

@@ -1,7 +1,8 @@
-"""New releases against the Kubernetes nodes of their cluster: taints, room and architecture.
+"""Check whether the Kubernetes nodes can run new releases, considering taints, capacity and CPU architecture.
 
-Pure. Only pods that do not fit on empty nodes are refused, because other pods may end or be evicted. An autoscaler can add
-nodes that do not exist yet; then, and if the preset states sizes, a lack is a warning too.
+The checks do no I/O. A deployment is only refused if its pods would not fit even on empty nodes, because other pods may
+finish or be evicted. Insufficient capacity is also just a warning if an autoscaler can add nodes, or if the preset sets
+sizes explicitly.
 """
 
 from __future__ import annotations
@@ -25,18 +26,22 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.quantities import number, quantity
 
 _ARCHITECTURE = "kubernetes.io/arch"
-#: parts of the names of images that exist only for amd64, also in a mirror
+#: Name fragments that identify amd64-only images, even when they are pulled from a mirror.
 _AMD64_IMAGES = ("hyperledger/bevel-", "hyperledger-labs/")
 _CODES = {"cpu": "POD-SCHED-CPU", "memory": "POD-SCHED-MEM"}
-_ENDED = ("Succeeded", "Failed")
-#: taints that a controller removes by itself, when a node is ready or its maintenance has ended
-_PASSING_TAINT = re.compile(
+_RESOURCE_NAMES = {"cpu": "CPU", "memory": "memory"}
+_TERMINAL_PHASES = ("Succeeded", "Failed")
+#: Taints that a controller removes automatically once a node is ready or its maintenance is over.
+_TRANSIENT_TAINT = re.compile(
     r"^node\.(cloudprovider\.)?kubernetes\.io/|not-?ready$|uninitialized$|^ToBeDeleted|^karpenter\.sh/"
 )
 
 
 def judge_new_releases(running: Running, network: Network, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    """Return the obstacles for the new ones among the releases of one cluster. Empty if the user may not list nodes."""
+    """Return the obstacles to scheduling the pods of new releases. All `releases` must be in the same cluster.
+
+    The result is empty if the user is not allowed to list nodes.
+    """
     new_releases = [release for release in releases if release.is_new]
     if not new_releases:
         return []
@@ -47,7 +52,7 @@ def judge_new_releases(running: Running, network: Network, releases: Sequence[Pl
         return []
     workloads = _list_workloads(new_releases)
     problems = [*_check_architecture(nodes, workloads), *_check_small_volumes(network, cluster, workloads)]
-    # the placeholders of the gateways' charts do not show their tolerations
+    # Skip the gateways, because their placeholder charts do not include tolerations.
     own_workloads = _list_workloads(release for release in new_releases if release.step.origin != "gateways")
     taints = find_blocking_taints(nodes, own_workloads)
     if taints:
@@ -55,7 +60,7 @@ def judge_new_releases(running: Running, network: Network, releases: Sequence[Pl
             problems.append(_describe_taints(taints, can_grow=capacity.can_grow(running, cluster.name)))
     elif resource := find_lacking_resource(nodes, workloads):
         can_grow = capacity.can_grow(running, cluster.name)
-        problems.append(_describe_lack(network, cluster, nodes, resource, can_grow=can_grow))
+        problems.append(_describe_shortage(network, cluster, nodes, resource, can_grow=can_grow))
     return [Obstacle(cluster.name, first.id, problem) for problem in problems]
 
 
@@ -65,7 +70,7 @@ def _list_workloads(releases: Iterable[PlannedRelease]) -> list[Workload]:
 
 def _list_placed_pods(running: Running, cluster: str) -> list[Pod]:
     pods = map(Pod, running.list_if_allowed(cluster, "v1", "Pod"))
-    return [pod for pod in pods if pod.pod_spec.node_name and pod.phase not in _ENDED]
+    return [pod for pod in pods if pod.pod_spec.node_name and pod.phase not in _TERMINAL_PHASES]
 
 
 def _list_nodes(running: Running, cluster: str) -> list[KubeObject]:
@@ -73,13 +78,16 @@ def _list_nodes(running: Running, cluster: str) -> list[KubeObject]:
 
 
 def _describe_taints(taints: Sequence[str], *, can_grow: bool) -> Problem:
-    cause = f"the new pods tolerate none of the nodes that they may use, which have the taints {', '.join(taints)}"
+    cause = f"every eligible Kubernetes node has a taint that the new pods do not tolerate: {', '.join(taints)}"
     remedy = "Add nodes without these taints, or set `pods.tolerations` in the preset."
     return make_problem("POD-SCHED-TAINT", cause, remedy, is_certain=not can_grow)
 
 
 def judge_free_room(running: Running, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    """Warn if the new and the growing pods of one cluster do not fit beside those that run. Empty without the rights."""
+    """Warn if a cluster's new and resized pods do not fit alongside the pods that are already running.
+
+    The result is empty if the user is not allowed to list nodes and pods.
+    """
     if not releases:
         return []
     cluster = releases[0].step.cluster
@@ -87,26 +95,26 @@ def judge_free_room(running: Running, releases: Sequence[PlannedRelease]) -> lis
     if not nodes or capacity.can_grow(running, cluster):
         return []
     placed = _list_placed_pods(running, cluster)
-    growing = [release for release in releases if _needs_more_room(release, placed)]
+    growing = [release for release in releases if _needs_more_capacity(release, placed)]
     replaced = select_replaced_pods(growing, placed)
     staying = [pod for pod in placed if pod not in replaced]
     resource = find_lacking_resource(nodes, _list_workloads(growing), staying) if placed else None
     if resource is None:
         return []
     cause = (
-        f"the pods that already run leave too little {resource} for those of this deployment, which would stay Pending"
+        f"running pods leave too little {_RESOURCE_NAMES[resource]} for this deployment, so its pods would stay Pending"
     )
-    remedy = "Add nodes, remove other pods, or request less in `pods.resources`."
+    remedy = "Add nodes, remove other pods, or lower the requests in `pods.resources`."
     return [Obstacle(cluster, growing[0].step.id, make_problem(_CODES[resource], cause, remedy, is_certain=False))]
 
 
-def _needs_more_room(release: PlannedRelease, placed: Sequence[Pod]) -> bool:
-    planned = sum((usage for usage, _ in _list_lasting_pods(release.objects)), Usage())
+def _needs_more_capacity(release: PlannedRelease, placed: Sequence[Pod]) -> bool:
+    planned = sum((usage for usage, _ in _list_long_running_pods(release.objects)), Usage())
     present = sum((measure_pod(pod.pod_spec) for pod in select_replaced_pods([release], placed)), Usage())
     return any(planned[f"requests.{name}"] > present[f"requests.{name}"] for name in _CODES)
 
 
-def _list_lasting_pods(workloads: Sequence[Workload]) -> list[tuple[Usage, PodSpec]]:
+def _list_long_running_pods(workloads: Sequence[Workload]) -> list[tuple[Usage, PodSpec]]:
     pods = []
     for workload in workloads:
         if workload.kind in ("StatefulSet", "Deployment"):
@@ -115,7 +123,7 @@ def _list_lasting_pods(workloads: Sequence[Workload]) -> list[tuple[Usage, PodSp
 
 
 def find_blocking_taints(nodes: Sequence[KubeObject], workloads: Sequence[Workload]) -> list[str]:
-    """Return the taints that keep a pod from every node that its selector allows. Empty if each pod has a node."""
+    """Return the taints that keep a pod off every node matching its selector, or an empty list if all pods can run."""
     for workload in workloads:
         selected = [node for node in nodes if workload.pod_spec.node_selector.items() <= node.labels.items()]
         taints_by_node = [_list_untolerated(node, workload.pod_spec) for node in selected]
@@ -130,7 +138,7 @@ def _list_untolerated(node: KubeObject, pod: PodSpec) -> list[str]:
         key = taint.text("key")
         value = taint.text("value")
         effect = taint.text("effect")
-        if effect == "PreferNoSchedule" or _PASSING_TAINT.search(key):
+        if effect == "PreferNoSchedule" or _TRANSIENT_TAINT.search(key):
             continue
         if not any(_is_tolerated(taint, toleration) for toleration in pod.parts("tolerations")):
             untolerated.append(f"{key}={value}:{effect}" if value else f"{key}:{effect}")
@@ -142,97 +150,106 @@ def _is_tolerated(taint: JsonView, toleration: JsonView) -> bool:
     return has_value and all(toleration.text(part) in ("", taint.text(part)) for part in ("key", "effect"))
 
 
-def _measure_free_room(nodes: Sequence[KubeObject], placed: Sequence[Pod]) -> list[dict[str, float]]:
-    """What each node has left of each resource, in thousandths. A node that does not tell has no limit."""
+def _measure_free_capacity(nodes: Sequence[KubeObject], placed: Sequence[Pod]) -> list[dict[str, float]]:
+    """Return each node's free CPU and memory, in thousandths. An amount that a node does not report is unlimited."""
     used: defaultdict[str, Usage] = defaultdict(Usage)
     for pod in placed:
         used[pod.pod_spec.node_name] += measure_pod(pod.pod_spec)
-    rooms = []
+    capacities = []
     for node in nodes:
-        offer = node.status.mapping("allocatable")
+        allocatable = node.status.mapping("allocatable")
         usage = used[node.name]
-        rooms.append(
-            {name: 1000 * (number(offer.get(name)) or math.inf) - usage[f"requests.{name}"] for name in _CODES}
+        capacities.append(
+            {name: 1000 * (number(allocatable.get(name)) or math.inf) - usage[f"requests.{name}"] for name in _CODES}
         )
-    return rooms
+    return capacities
 
 
 def find_lacking_resource(
     nodes: Sequence[KubeObject], workloads: Sequence[Workload], placed: Sequence[Pod] = ()
 ) -> str | None:
-    """Return ``cpu`` or ``memory`` if the lasting pods do not fit beside the `placed` ones. The largest is placed first."""
-    rooms = _measure_free_room(nodes, placed)
-    pods = _list_lasting_pods(workloads)
+    """Return the resource (``cpu`` or ``memory``) that runs out when scheduling the workloads, or None if they fit.
+
+    Only long-running pods count. They are added to the pods that are already `placed`, largest first.
+    """
+    capacities = _measure_free_capacity(nodes, placed)
+    pods = _list_long_running_pods(workloads)
     for usage, spec in sorted(pods, key=lambda pod: (pod[0]["requests.memory"], pod[0]["requests.cpu"]), reverse=True):
         cpu = usage["requests.cpu"]
         memory = usage["requests.memory"]
-        tolerated = [room for node, room in zip(nodes, rooms, strict=True) if not _list_untolerated(node, spec)]
-        with_memory = [room for room in tolerated or rooms if room["memory"] >= memory]
+        tolerated = [free for node, free in zip(nodes, capacities, strict=True) if not _list_untolerated(node, spec)]
+        with_memory = [free for free in tolerated or capacities if free["memory"] >= memory]
         if not with_memory:
             return "memory"
-        room = next((room for room in with_memory if room["cpu"] >= cpu), None)
-        if room is None:
+        free = next((free for free in with_memory if free["cpu"] >= cpu), None)
+        if free is None:
             return "cpu"
-        room["cpu"] -= cpu
-        room["memory"] -= memory
+        free["cpu"] -= cpu
+        free["memory"] -= memory
     return None
 
 
-def _describe_lack(
+def _describe_shortage(
     network: Network, cluster: Cluster, nodes: Sequence[KubeObject], resource: str, *, can_grow: bool
 ) -> Problem:
     largest = max((node.status.text("allocatable", resource) or "0" for node in nodes), key=quantity)
     tainted = len([node for node in nodes if _list_untolerated(node, PodSpec())])
+    node_count = "1 node" if len(nodes) == 1 else f"{len(nodes)} nodes"
+    if tainted:
+        node_count += f", {tainted} with taints"
     cause = (
-        f"the new pods request more {resource} than the cluster's nodes have (number of nodes: {len(nodes)}"
-        f"{f', of which {tainted} have taints' if tainted else ''}; the largest has {largest})"
+        f"the new pods request more {_RESOURCE_NAMES[resource]} than the cluster has "
+        f"({node_count}; the largest has {largest})"
     )
     is_sized = any(
-        place.size or place.model_fields_set & {*RESOURCE_FIELDS.values()} for place in _list_places(network, cluster)
+        settings.size or settings.model_fields_set & {*RESOURCE_FIELDS.values()}
+        for settings in _list_pod_settings(network, cluster)
     )
     if is_sized or not has_restricted_pods(network):
-        remedy = "Add nodes, or request less in `pods.resources`."
+        remedy = "Add nodes, or lower the requests in `pods.resources`."
         is_certain = False
     elif can_grow:
-        remedy = "The cluster's autoscaler must be allowed to add nodes."
+        remedy = "Make sure that the cluster's autoscaler is allowed to add nodes."
         is_certain = False
     else:
-        remedy = (
-            "Add nodes, or set `pods.size: small` in the preset. If nodes will be added, set `pods.size: production`."
-        )
+        remedy = "Add nodes, or set `pods.size: small` in the preset. If you plan to add nodes later, set `pods.size: production`."
         is_certain = True
     return make_problem(_CODES[resource], cause, remedy, is_certain=is_certain)
 
 
-def _list_places(network: Network, cluster: Cluster) -> list[PodSettings]:
-    return [place for pods in (network.pods, cluster.pods) for place in (pods, *pods.roles.values())]
+def _list_pod_settings(network: Network, cluster: Cluster) -> list[PodSettings]:
+    return [settings for pods in (network.pods, cluster.pods) for settings in (pods, *pods.roles.values())]
 
 
 def _check_small_volumes(network: Network, cluster: Cluster, workloads: Sequence[Workload]) -> Iterator[Problem]:
-    """A cluster gets the small size for a lack of cores, which says nothing about its disks."""
-    if cluster.provider == "kind":  # its volumes are folders without a limit
+    """Warn about the small size's volumes. That size is chosen when CPU is short, even if there is plenty of disk."""
+    if cluster.provider == "kind":  # kind's volumes are directories with no size limit
         return
-    if cluster.pods.size != "small" or any(place.volume for place in _list_places(network, cluster)):
+    if cluster.pods.size != "small" or any(settings.volume for settings in _list_pod_settings(network, cluster)):
         return
     sizes = [get_size(claim) for workload in workloads for claim in list_claims(workload)]
     if sizes:
         cause = (
-            f"the largest volume has {max(sizes, key=quantity)}, which is only enough for a trial: cluster {cluster.name} "
-            "has the small size, which is the default if a cluster's only node lacks room"
+            f"the largest volume is {max(sizes, key=quantity)}, which is only enough for testing: cluster {cluster.name} "
+            "uses the small size, the default for a single-node cluster with little capacity"
         )
         yield make_problem(
-            "PVC-FULL", cause, "For more, set `pods.volume` and `pods.database_volume` in the preset.", is_certain=False
+            "PVC-FULL",
+            cause,
+            "For larger volumes, set `pods.volume` and `pods.database_volume` in the preset.",
+            is_certain=False,
         )
 
 
 def _check_architecture(nodes: Sequence[KubeObject], workloads: Sequence[Workload]) -> Iterator[Problem]:
-    """Nodes may emulate amd64, as those of Docker Desktop do."""
+    """Warn about amd64-only images on other architectures. Some nodes, such as Docker Desktop's, can emulate amd64."""
     architectures = {node.labels.get(_ARCHITECTURE, "amd64") for node in nodes}
     unpinned = [workload for workload in workloads if workload.pod_spec.node_selector.get(_ARCHITECTURE) != "amd64"]
     images = {container.image for workload in unpinned for container in workload.pod_spec.all_containers}
-    unfit = sorted(image for image in images if any(part in image for part in _AMD64_IMAGES))
-    if unfit and (others := sorted(architectures - {"amd64"})):
-        cause = f"the cluster has {' and '.join(others)} nodes, which need emulation for {', '.join(unfit)}"
+    amd64_only = sorted(image for image in images if any(part in image for part in _AMD64_IMAGES))
+    others = sorted(architectures - {"amd64"})
+    if amd64_only and others:
+        cause = f"the cluster has {' and '.join(others)} nodes, which need emulation to run {', '.join(amd64_only)}"
         remedy = "Add amd64 nodes, or replace these images in `pods.images`."
         if "amd64" in architectures:
             remedy = f"Set `pods.node_selector: {{{_ARCHITECTURE}: amd64}}` in the preset."

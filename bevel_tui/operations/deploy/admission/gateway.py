@@ -1,7 +1,8 @@
-"""Whether a gateway of another owner can carry the network's routes. Pure.
+"""Check whether an existing gateway, owned by someone else, can serve the network's routes.
 
-The rule reads the gateway whole: its listeners, their selectors and status, its addresses, and the routes that others have
-attached. Every command that it prints only adds something.
+The checks do no I/O. They cover the gateway's listeners, their selectors and status, its addresses, and the routes that
+others have attached. The suggested commands only ever add configuration, so they cannot break the gateway's other
+users.
 """
 
 from __future__ import annotations
@@ -28,11 +29,11 @@ from bevel_tui.records.text.shell import kubectl, quoted
 
 _CODE = "GW-REFUSED"
 _CONFLICT = "GW-CONFLICT"
-_OTHER_PORTS = "Choose free ports in gateway.p2p_ports, or name another gateway in clusters[].existing_gateway."
-_OTHER_HOSTS = "Choose another domain in clusters[].domain, or name another gateway in clusters[].existing_gateway."
+_OTHER_PORTS = "Choose free ports in gateway.p2p_ports, or set another gateway in clusters[].existing_gateway."
+_OTHER_HOSTS = "Choose another domain in clusters[].domain, or set another gateway in clusters[].existing_gateway."
 #: [envoyproxy/gateway: issue 9516; Cilium 1.19.6 marks both listeners as conflicted]
 _MIXED_PORT = (
-    "Prefer a Gateway of its own for this network. Port {port} also has HTTPS listeners. Beside a TLS listener, Cilium can stop "
+    "Consider a dedicated Gateway for this network. Port {port} also has HTTPS listeners. If a TLS listener is added, Cilium may stop "
     "serving them, and Envoy Gateway rejects all changes to the port while the TLS listener has no route.\n"
 )
 
@@ -40,9 +41,10 @@ _MIXED_PORT = (
 def judge_gateway(
     running: Running, network: Network, cluster: Cluster, nodes: Sequence[ReleaseStep], namespaces: frozenset[str]
 ) -> list[Problem]:
-    """Return why a cluster's existing gateway cannot serve these releases. `namespaces` are all those of the network.
+    """Return the problems that keep a cluster's existing gateway from serving the releases in `nodes`.
 
-    Empty if the user may not read the gateway. Raises NoAnswer.
+    `namespaces` holds all of the network's namespaces. The result is empty if the user is not allowed to read the
+    gateway. Raises NoAnswer.
     """
     existing = cluster.existing_gateway
     needs = [RouteNeed.of(endpoint) for node in nodes for endpoint in exposed_endpoints(node.endpoints)]
@@ -50,19 +52,19 @@ def judge_gateway(
         return []
     with suppress(Forbidden):
         if existing.name is None:
-            return list(_judge_controller(running, network, cluster, needs, namespaces))
+            return list(_check_controller(running, network, cluster, needs, namespaces))
         kinds = sorted({choose_kind(need) for need in needs})
         missing = [kind for kind in kinds if not _has_kind(running, cluster, kind, needs)]
         if missing:
             remedy = (
-                "Ask the cluster's administrator for these definitions of the Gateway API; older versions have TLSRoute and "
+                "Ask the cluster's administrator to install these Gateway API CRDs. Older versions ship TLSRoute and "
                 "TCPRoute only in the experimental channel. Or set gateway.type to haproxy."
             )
             return [Problem(f"the cluster does not serve {' and '.join(missing)}", remedy, code=_CODE)]
         gateway = running.get(cluster.name, ObjectRef(GATEWAY_API, "Gateway", existing.name, existing.namespace))
         if gateway is not None:
             return _SharedGateway(running, cluster, KubeObject(gateway), needs, namespaces).list_problems()
-        remedy = f"Name one of these in clusters[].existing_gateway: {kubectl(running.clusters[cluster.name].context)} get gateways -A"
+        remedy = f"Set clusters[].existing_gateway to a Gateway listed by: {kubectl(running.clusters[cluster.name].context)} get gateways -A"
         return [Problem(f"Gateway {existing.namespace}/{existing.name} does not exist", remedy, code=_CODE)]
     return []
 
@@ -76,7 +78,7 @@ def _has_kind(running: Running, cluster: Cluster, kind: str, needs: Sequence[Rou
 
 
 def _list_routes(running: Running, cluster: str, gateway_type: str) -> list[Route] | None:
-    """The routes of all namespaces. None if the user may not list them."""
+    """Return the routes in all namespaces, or None if the user is not allowed to list them."""
 
     def read(kind: str) -> list[Route]:
         try:
@@ -91,27 +93,30 @@ def _list_routes(running: Running, cluster: str, gateway_type: str) -> list[Rout
         return None
 
 
-def _judge_controller(
+def _check_controller(
     running: Running, network: Network, cluster: Cluster, needs: Sequence[RouteNeed], namespaces: frozenset[str]
 ) -> Iterator[Problem]:
-    """HAProxy Ingress and Emissary have no listeners, so a route takes a port or a host name by itself."""
+    """Check for conflicts on HAProxy Ingress or Emissary, where routes claim ports and hostnames without a listener."""
     name = (cluster.existing_gateway and cluster.existing_gateway.ingress_class) or "haproxy"
     if network.gateway.type == "haproxy" and any(need.protocol == "tcp" for need in needs):
-        yield from _judge_ingress_class(running, cluster.name, name)
+        yield from _check_ingress_class(running, cluster.name, name)
     all_routes = _list_routes(running, cluster.name, network.gateway.type) or ()
     routes = [route for route in all_routes if route.gateway in (None, name)]
     for need in needs:
-        rivals = [route for route in routes if route.port in (None, need.port) and _competes(route, need)]
-        yield from _report_rival(rivals, need, namespaces)
+        conflicting = [route for route in routes if route.port in (None, need.port) and _is_conflicting(route, need)]
+        yield from _report_conflict(conflicting, need, namespaces)
 
 
-def _judge_ingress_class(running: Running, cluster: str, name: str) -> Iterator[Problem]:
-    """Another controller would take the Ingress of a TCP port for the default backend of all its hosts."""
+def _check_ingress_class(running: Running, cluster: str, name: str) -> Iterator[Problem]:
+    """Check that the IngressClass belongs to HAProxy Ingress.
+
+    Any other controller would treat the Ingress for a TCP port as the default backend for all of its hosts.
+    """
     ingress_class = KubeObject(running.get(cluster, ObjectRef("networking.k8s.io/v1", "IngressClass", name)))
     controller = ingress_class.spec.text("controller")
     if controller and not controller.startswith(HAPROXY_PREFIX):
         cause = f"IngressClass {name} belongs to {controller}, which does not forward the nodes' TCP ports"
-        remedy = "Name a gateway of HAProxy Ingress in clusters[].existing_gateway, or choose another gateway.type."
+        remedy = "Set clusters[].existing_gateway to an HAProxy Ingress gateway, or choose another gateway.type."
         yield Problem(cause, remedy, code=_CODE)
 
 
@@ -119,16 +124,16 @@ def _get_route_namespace(route: Route) -> str | None:
     return KubeObject(route.object).namespace
 
 
-def _competes(route: Route, need: RouteNeed) -> bool:
+def _is_conflicting(route: Route, need: RouteNeed) -> bool:
     return route.is_tcp or (need.protocol != "tcp" and route.host == need.host)
 
 
-def _report_rival(rivals: Sequence[Route], need: RouteNeed, namespaces: frozenset[str]) -> Iterator[Problem]:
-    """Controllers serve only the oldest of several routes for one port or host."""
-    oldest = min(rivals, key=lambda route: str(route.object["metadata"].get("creationTimestamp")), default=None)
+def _report_conflict(conflicting: Sequence[Route], need: RouteNeed, namespaces: frozenset[str]) -> Iterator[Problem]:
+    """Report a route from outside the network that holds the port or host. Controllers only serve the oldest route."""
+    oldest = min(conflicting, key=lambda route: str(route.object["metadata"].get("creationTimestamp")), default=None)
     if oldest is not None and _get_route_namespace(oldest) not in namespaces:
         place = f"port {need.port}" if oldest.is_tcp else need.host
-        cause = f"{oldest.words} already has {place} on the gateway, so {need.service} would get no connections"
+        cause = f"{oldest.words} already uses {place} on the gateway, so {need.service} would receive no traffic"
         yield Problem(cause, _OTHER_PORTS if oldest.is_tcp else _OTHER_HOSTS, code=_CONFLICT)
 
 
@@ -141,7 +146,7 @@ class _SharedGateway:
     namespaces: frozenset[str]
 
     def list_problems(self) -> list[Problem]:
-        rules = (self._judge_status, self._judge_addresses, self._judge_listeners, self._judge_rivals)
+        rules = (self._check_status, self._check_addresses, self._check_listeners, self._check_conflicts)
         return collect_each(lambda rule: rule(), rules)
 
     @property
@@ -161,45 +166,47 @@ class _SharedGateway:
     def _read_labels(self, namespace: str) -> listeners.NamespaceLabels:
         return {namespace: KubeObject(self.running.namespace(self.cluster.name, namespace).manifest).labels}
 
-    def _judge_status(self) -> Iterator[Problem]:
+    def _check_status(self) -> Iterator[Problem]:
         accepted = self.gateway.condition("Accepted")
         if accepted.is_false and accepted.reason != "ListenersNotValid":
-            cause = f"the controller does not accept {self._title} ({accepted.reason}: {accepted.message})"
-            yield Problem(cause, "Ask the Gateway's owner to correct it.", code=_CODE)
+            cause = f"the controller has not accepted {self._title} ({accepted.reason}: {accepted.message})"
+            yield Problem(cause, "Ask the Gateway's owner to fix it.", code=_CODE)
         refused = listeners.list_refused_listeners(self.gateway, self.needs)
         if refused:
-            remedy = "Ask the Gateway's owner to correct these listeners. Traefik needs an entry point for each port."
+            remedy = "Ask the Gateway's owner to fix these listeners. Traefik needs an entry point for each port."
             yield Problem(
-                f"the controller of {self._title} refuses listeners: {', '.join(refused)}", remedy, code=_CODE
+                f"the controller of {self._title} rejected these listeners: {', '.join(refused)}", remedy, code=_CODE
             )
 
-    def _judge_addresses(self) -> Iterator[Problem]:
+    def _check_addresses(self) -> Iterator[Problem]:
         addresses = [entry.text("value") for entry in self.gateway.status.parts("addresses")]
-        is_stated = self.cluster.existing_gateway is not None and self.cluster.existing_gateway.address is not None
-        if is_stated or not addresses:
+        is_configured = self.cluster.existing_gateway is not None and self.cluster.existing_gateway.address is not None
+        if is_configured or not addresses:
             return
         if all(not is_publishable(address) or self._is_cluster_ip(address) for address in addresses):
-            cause = f"{self._title} has only {', '.join(addresses)}, which cannot be reached from outside its cluster"
+            cause = f"{self._title} only listens on {', '.join(addresses)}, which cannot be reached from outside its cluster"
             yield Problem(cause, UNPUBLISHABLE_REMEDY, code=_CODE)
 
     def _is_cluster_ip(self, address: str) -> bool:
-        """A controller reports the cluster IP of a Service without a load balancer."""
+        """Return whether `address` is a cluster IP, which controllers report when their Service has no load balancer."""
         if not is_ip(address) or not is_private(address) or ipaddress.ip_address(address).is_loopback:
             return False
         services = self.running.list_if_allowed(self.cluster.name, "v1", "Service")
         specs = [KubeService(service).spec for service in services]
         return any(address in (spec.texts("clusterIPs") or [spec.text("clusterIP")]) for spec in specs)
 
-    def _judge_rivals(self) -> Iterator[Problem]:
+    def _check_conflicts(self) -> Iterator[Problem]:
         for need in self.needs:
             listener = listeners.find_carrier(self.gateway, need)
             if listener is None:
                 continue
             if self._routes is None:
-                yield from self._judge_count(listener, need)
+                yield from self._check_route_count(listener, need)
                 continue
-            rivals = [route for route in self._routes if _competes(route, need) and self._is_attached(route, listener)]
-            yield from _report_rival(rivals, need, self.namespaces)
+            conflicting = [
+                route for route in self._routes if _is_conflicting(route, need) and self._is_attached(route, listener)
+            ]
+            yield from _report_conflict(conflicting, need, self.namespaces)
 
     def _is_attached(self, route: Route, listener: Object) -> bool:
         if listener not in listeners.list_parents(self.gateway, route):
@@ -209,8 +216,8 @@ class _SharedGateway:
             return listeners.is_admitted(self.gateway, listener, route.kind, namespace, self._read_labels(namespace))
         return True
 
-    def _judge_count(self, listener: Object, need: RouteNeed) -> Iterator[Problem]:
-        """Without the right to list others' routes, the listener's status still tells that it has some."""
+    def _check_route_count(self, listener: Object, need: RouteNeed) -> Iterator[Problem]:
+        """Detect a port conflict from the listener's route count, for users who are not allowed to list all routes."""
         status = listeners.find_listener_status(self.gateway, listener["name"])
         if need.protocol != "tcp" or not status.get("attachedRoutes"):
             return
@@ -218,8 +225,8 @@ class _SharedGateway:
             cause = f"listener {listener['name']} of {self._title} already has a route for port {need.port}"
             yield Problem(cause, _OTHER_PORTS, code=_CONFLICT)
 
-    def _judge_listeners(self) -> Iterator[Problem]:
-        """Yield the smallest remedy for each need: a label, a namespace in the listener's list, or a new listener."""
+    def _check_listeners(self) -> Iterator[Problem]:
+        """Report unserved routes, each with the least invasive fix: label the namespace, allow it, or add a listener."""
         own = apply_to_each(self._read_labels, sorted({need.namespace for need in self.needs}))
         labels = {name: values for by_name in own for name, values in by_name.items()}
         remedies: dict[str, Problem] = {}
@@ -228,37 +235,37 @@ class _SharedGateway:
             is_served = listeners.is_served(self.gateway, need, labels)
             if not is_served and (remedy := self._advise_label(need, labels) or self._advise_namespace(need)):
                 name = JsonView(listeners.find_carrier(self.gateway, need)).text("name")
-                cause = f"listener {name} of {self._title} does not admit namespace {need.namespace}"
+                cause = f"listener {name} of {self._title} does not allow routes from namespace {need.namespace}"
                 remedies.setdefault(remedy, Problem(cause, remedy, code=_CODE))
             else:
                 open_needs.append(need)
         yield from remedies.values()
-        yield from self._judge_missing_listeners(open_needs, labels)
+        yield from self._check_missing_listeners(open_needs, labels)
 
-    def _judge_missing_listeners(self, needs: list[RouteNeed], labels: listeners.NamespaceLabels) -> Iterator[Problem]:
-        """Yield the listeners to add, and the needs that the gateway would not serve even then."""
+    def _check_missing_listeners(self, needs: list[RouteNeed], labels: listeners.NamespaceLabels) -> Iterator[Problem]:
+        """Report the listeners that must be added, and any routes that the gateway would still not serve afterwards."""
         others = [route for route in self._routes or () if _get_route_namespace(route) not in self.namespaces]
         missing = listeners.list_missing_listeners(self.gateway, needs, self.cluster.domain, labels, others)
         if missing:
             listed = ", ".join(f"{each['protocol']} {each.get('hostname', '*')}:{each['port']}" for each in missing)
-            cause = f"{self._title} lacks listeners that admit this network's routes: {listed}"
+            cause = f"{self._title} is missing listeners for this network's routes: {listed}"
             yield Problem(cause, self._advise_listeners(missing), code=_CODE)
         completed = {**self.gateway, "spec": {"listeners": [*(self.gateway.spec.value("listeners") or ()), *missing]}}
         blocked = {need.port: need for need in needs if not listeners.is_served(completed, need, labels)}
         yield from map(self._describe_blocked, blocked.values())
 
     def _describe_blocked(self, need: RouteNeed) -> Problem:
-        other_way = _OTHER_PORTS if need.protocol == "tcp" else _OTHER_HOSTS
+        alternative = _OTHER_PORTS if need.protocol == "tcp" else _OTHER_HOSTS
         listener = listeners.find_carrier(self.gateway, need)
         if listener:
-            cause = f"listener {listener['name']} of {self._title} does not admit a {choose_kind(need)} from namespace {need.namespace}"
+            cause = f"listener {listener['name']} of {self._title} does not allow {choose_kind(need)}s from namespace {need.namespace}"
             return Problem(
-                cause, f"Ask the Gateway's owner to admit it in the listener's allowedRoutes. {other_way}", code=_CODE
+                cause, f"Ask the Gateway's owner to add them to the listener's allowedRoutes. {alternative}", code=_CODE
             )
         names = ", ".join(
             f"{each['name']} ({each['protocol']})" for each in listeners.list_listeners(self.gateway, need.port)
         )
-        return Problem(f"{self._title} uses port {need.port} for other traffic: {names}", other_way, code=_CODE)
+        return Problem(f"{self._title} uses port {need.port} for other traffic: {names}", alternative, code=_CODE)
 
     def _advise_label(self, need: RouteNeed, labels: listeners.NamespaceLabels) -> str:
         added = listeners.find_admitting_labels(self.gateway, need, labels)
@@ -268,10 +275,10 @@ class _SharedGateway:
         command = f"{start} label namespace {need.namespace} {' '.join(quoted(f'{k}={v}') for k, v in added.items())}"
         if self.running.namespace(self.cluster.name, need.namespace).manifest is None:
             command = f"{start} create namespace {need.namespace} && {command}"
-        return f"If the Gateway's owner agrees, give the namespace the labels that the listener selects:\n{command}\n"
+        return f"If the Gateway's owner agrees, label the namespace to match the listener's selector:\n{command}\n"
 
     def _advise_namespace(self, need: RouteNeed) -> str:
-        """For a listener that lists its namespaces by name, as those that bevel-tui proposes do."""
+        """Suggest adding the namespace to a listener that selects namespaces by name, as bevel-tui's listeners do."""
         listener = JsonView(listeners.find_carrier(self.gateway, need))
         selector = listener.part("allowedRoutes", "namespaces", "selector")
         rules = [(rule["key"], rule["operator"]) for rule in selector.parts("matchExpressions")]
@@ -287,7 +294,7 @@ class _SharedGateway:
                 "value": need.namespace,
             },
         ]
-        return f"The Gateway's owner adds the namespace to the listener:\n{self._write_patch(patch)}\n"
+        return f"Ask the Gateway's owner to add the namespace to the listener:\n{self._format_patch_command(patch)}\n"
 
     def _advise_listeners(self, missing: Sequence[Object]) -> str:
         mixed_ports = {
@@ -298,9 +305,9 @@ class _SharedGateway:
         }
         patch = [{"op": "add", "path": "/spec/listeners/-", "value": listener} for listener in missing]
         cautions = "".join(_MIXED_PORT.format(port=port) for port in sorted(mixed_ports))
-        return f"{cautions}The Gateway's owner adds the listeners:\n{self._write_patch(patch)}\n"
+        return f"{cautions}Ask the Gateway's owner to add the listeners:\n{self._format_patch_command(patch)}\n"
 
-    def _write_patch(self, patch: Sequence[Object]) -> str:
+    def _format_patch_command(self, patch: Sequence[Object]) -> str:
         start = kubectl(self._context, self.gateway.namespace)
         text = quoted(json.dumps(patch, separators=(",", ":")))
         return f"{start} patch gateways.gateway.networking.k8s.io {self.gateway.name} --type json --patch {text}"

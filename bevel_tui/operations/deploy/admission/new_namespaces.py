@@ -1,7 +1,8 @@
 """Server-side dry runs of the namespaces that a run would create.
 
-A policy may demand labels whose values only the user knows, and a preset has no field for them. A run uses an existing
-namespace as it is, so the remedy is a command that creates the namespaces with their labels in one request each.
+A policy may require labels whose values only the user knows, and presets have no field for them. Because a run uses
+existing namespaces as they are, the remedy is a command that creates each namespace, labels included, in a single
+request.
 """
 
 from __future__ import annotations
@@ -23,8 +24,8 @@ from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
 _KEY = r"\w(?:[\w./-]*\w)?"
-#: how Kyverno, Gatekeeper's library and people name what is missing: a path, a list in quotes, or one word
-_DEMANDS = (
+#: The ways Kyverno, the Gatekeeper library and custom policies name a missing key: a path, a quoted list or a word.
+_REQUIRED_KEY_PATTERNS = (
     rf"/metadata/{{part}}s/({_KEY})",
     r"(?i)\b{part}s?(?:\(s\))?:? ?[\[{{]([^\]}}]+)",
     rf"(?i)\b{{part}}s?:? [`'\"<]({_KEY})",
@@ -35,7 +36,10 @@ _DEMANDS = (
 
 @dataclass(frozen=True, slots=True)
 class NamespaceTrial(Question[str]):
-    """The message with which a cluster's policies refuse a new namespace. Empty if they admit it."""
+    """A query that dry-runs a new namespace.
+
+    The result is the policy's rejection message, or empty if it is admitted.
+    """
 
     cluster: str
     name: str
@@ -43,25 +47,28 @@ class NamespaceTrial(Question[str]):
     annotations: tuple[tuple[str, str], ...] = ()
 
     def build_manifest(self) -> MutableObject:
-        """Return the Namespace."""
+        """Return the manifest of the Namespace to create."""
         metadata = {"name": self.name, "labels": dict(self.labels), "annotations": dict(self.annotations)}
         return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
 
 
 async def try_namespace(client: ClusterClient, trial: NamespaceTrial) -> str:
-    """Answer `NamespaceTrial`. Raises ApiError if the cluster does not respond."""
+    """Dry-run the creation of a namespace and return the policy's rejection message, or "" if there is none.
+
+    Raises ApiError if the cluster does not respond.
+    """
     try:
         await client.try_create(trial.build_manifest())
     except ApiError as error:
         if error.status in (0, 401):
             raise
         message = " ".join(error.message.split())
-        return message if find_refusal(message) else ""  # the review of permissions reports a missing right
+        return message if find_refusal(message) else ""  # missing permissions are reported by the permission check
     return ""
 
 
 def judge_new_namespaces(running: Running, cluster: str, steps: Sequence[Step]) -> list[Obstacle]:
-    """Return an obstacle for each policy that refuses a namespace. `steps` are those of the cluster that will change."""
+    """Return an obstacle for each policy that rejects a new namespace. `steps` are the cluster's pending steps."""
 
     def find_message(trial: NamespaceTrial) -> str:
         try:
@@ -86,7 +93,7 @@ def _list_trials(network: str, cluster: str, steps: Sequence[Step]) -> list[Name
         if isinstance(step, NamespaceStep):
             labels = (*step.labels, *network_labels(network).items())
             trials.append(NamespaceTrial(cluster, str(step.namespace), labels))
-        elif isinstance(step, ReleaseStep):  # with these marks, Helm accepts an existing object of its chart
+        elif isinstance(step, ReleaseStep):  # these annotations let Helm adopt an existing object
             owner = (
                 ("meta.helm.sh/release-name", step.release),
                 ("meta.helm.sh/release-namespace", str(step.namespace)),
@@ -98,34 +105,37 @@ def _list_trials(network: str, cluster: str, steps: Sequence[Step]) -> list[Name
 
 def _describe(context: str, step: Step, refused: dict[NamespaceTrial, str]) -> Obstacle:
     message = next(iter(refused.values()))
-    cause = f"the cluster does not admit the new namespaces {', '.join(trial.name for trial in refused)}: {message}"
+    cause = f"the cluster rejects the new namespaces {', '.join(trial.name for trial in refused)}: {message}"
     if "failed calling webhook" in message:
         problem = make_problem("WL-CREATE", cause, "Check that the webhook's pods are running.", is_certain=False)
         return Obstacle(step.cluster, step.id, problem)
     remedy = "Ask the cluster's administrator to create them; bevel-tui then uses them as they are."
     command = write_creation(context, refused, message)
     if command:
-        remedy = f"Create them with what the policy demands; bevel-tui then uses them as they are. Replace each VALUE, and run:\n{command}\n"
+        remedy = f"Create them with the metadata that the policy requires; bevel-tui then uses them as they are. Replace each VALUE and run:\n{command}\n"
     elif len(refused) > 1 or next(iter(refused)).name != HOME:
-        remedy += " An organization's namespace can have another name: `organizations[].namespace` in the preset."
+        remedy += " To use a different namespace, set `organizations[].namespace` in the preset."
     return Obstacle(step.cluster, step.id, make_problem("WH-DENIED", cause, remedy))
 
 
 def write_creation(context: str, trials: Iterable[NamespaceTrial], message: str) -> str:
-    """Return a command that creates namespaces with the keys that a refusal names. Empty if it is about something else."""
-    demands = {f"{part}s": _list_keys(message, part) for part in ("label", "annotation") if part in message.lower()}
-    if not demands:
+    """Return a command that creates the namespaces with the labels and annotations that a rejection asks for.
+
+    Return "" if `message` is not about labels or annotations.
+    """
+    required = {f"{part}s": _list_keys(message, part) for part in ("label", "annotation") if part in message.lower()}
+    if not required:
         return ""
     items = [trial.build_manifest() for trial in trials]
     for item in items:
-        for part, keys in demands.items():
+        for part, keys in required.items():
             item["metadata"][part] |= dict.fromkeys(keys, "VALUE")
     document = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, separators=(",", ":"))
     return f"echo {quoted(document)} | {kubectl(context)} create -f -"
 
 
 def _list_keys(message: str, part: str) -> list[str]:
-    for pattern in _DEMANDS:
+    for pattern in _REQUIRED_KEY_PATTERNS:
         keys = re.findall(_KEY, " ".join(re.findall(pattern.format(part=part), message.replace("~1", "/"))))
         if keys:
             return keys

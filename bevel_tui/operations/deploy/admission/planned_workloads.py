@@ -1,7 +1,8 @@
-"""The workloads that a run would create or change, and the pods and claims that their controllers would make.
+"""List the workloads that a run would create or change, and build the pods and claims their controllers would create.
 
-Policies look at any field, so the objects come from the real charts. Each needs a Helm process. Therefore, one release
-stands for all whose placeholder charts have the same images, resources and labels.
+Policies can inspect any field, so the objects are rendered from the real charts. Each rendering starts a Helm process,
+so releases whose placeholder charts have the same images, resources and labels are represented by a single "model"
+release.
 """
 
 from __future__ import annotations
@@ -27,7 +28,7 @@ _KINDS = WORKLOADS | {"PersistentVolumeClaim"}
 
 @dataclass(frozen=True, slots=True)
 class PlannedRelease:
-    """A release that will change. `objects` are the workloads and claims of the release `model`, which is like it."""
+    """A release that will change. `objects` holds the workloads and claims of `model`, a similar release."""
 
     step: ReleaseStep
     is_new: bool
@@ -38,7 +39,10 @@ class PlannedRelease:
 async def list_planned_releases(
     proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None]
 ) -> list[PlannedRelease]:
-    """Return the changing releases with pods. `rendered` has the results of earlier `render_releases`. Raises BevelError."""
+    """Return the releases that will change and have pods.
+
+    `rendered` holds earlier results of `render_releases`, which are reused. Raises BevelError.
+    """
     models: dict[str, ReleaseStep] = {}
     by_model: dict[str, tuple[Workload, ...]] = {}
     pairs = []
@@ -74,7 +78,10 @@ def _is_placeholder(proposal: Proposal, step: ReleaseStep) -> bool:
 
 
 def _describe_shape(step: ReleaseStep, workloads: tuple[Workload, ...]) -> str:
-    """Return a text that is equal for releases whose pods differ only in names. Adopted ones have values of their own."""
+    """Return a key shared by releases whose pods differ only in name.
+
+    Adopted releases have their own values, so each gets a unique key.
+    """
     shape: list[object] = [step.cluster, step.chart, step.patches, step.id if step.decided is not None else ""]
     for obj in workloads:
         shape += [(container.image, container.get("resources")) for container in obj.pod_spec.all_containers]
@@ -84,7 +91,10 @@ def _describe_shape(step: ReleaseStep, workloads: tuple[Workload, ...]) -> str:
 
 
 def is_created_now(obj: KubeObject, *, is_new: bool) -> bool:
-    """Whether Helm creates or changes an object in an installation or an upgrade. A complete Job stays as it is."""
+    """Return whether Helm creates or updates the object during this install or upgrade.
+
+    Completed Jobs are left alone.
+    """
     hooks = obj.annotations.get("helm.sh/hook")
     if hooks is None:
         return is_new or obj.kind != "Job"
@@ -92,20 +102,20 @@ def is_created_now(obj: KubeObject, *, is_new: bool) -> bool:
 
 
 def as_applied(obj: Workload, namespace: str) -> Workload:
-    """Return a copy of an object as Helm sends it to a namespace."""
+    """Return a copy of the object as Helm would apply it to `namespace`."""
     labels = {**obj.labels, "app.kubernetes.io/managed-by": "Helm"}
     applied = {**obj, "metadata": {**obj.meta, "namespace": namespace, "labels": labels}}
     return Workload(json.loads(json.dumps(applied, default=str)))
 
 
 def build_pod(workload: Workload) -> MutableObject:
-    """Return the pod that the controller of an applied workload would create, under a name that is not in use."""
+    """Return the pod that the workload's controller would create, with a name that is not in use."""
     name = workload.name
     template = workload.template.meta
     volumes = {volume["name"]: volume.json for volume in workload.pod_spec.volumes}
     for claim in workload.claim_templates:
         volumes[claim.name] = {"name": claim.name, "persistentVolumeClaim": {"claimName": f"{claim.name}-{name}-0"}}
-    # policies may refuse a pod without a controller
+    # Some policies reject pods that have no controller.
     owner = {"apiVersion": workload.api_version, "kind": workload.kind, "name": name, "uid": "0", "controller": True}
     return {
         "apiVersion": "v1",
@@ -121,7 +131,7 @@ def build_pod(workload: Workload) -> MutableObject:
 
 
 def build_claims(workload: Workload) -> list[MutableObject]:
-    """Return the claims that the controller of an applied StatefulSet would create for its first pod."""
+    """Return the claims that the StatefulSet controller would create for the workload's first pod."""
     return [
         {
             "apiVersion": "v1",

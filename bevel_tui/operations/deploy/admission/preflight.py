@@ -1,4 +1,4 @@
-"""Applies the checks of `diagnosis.preflight` to what a deployment is about to create. Pure."""
+"""Run the checks in `diagnosis.preflight` against the objects that a deployment is about to create."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ from bevel_tui.records.text.shell import in_context
 
 @dataclass(frozen=True, slots=True)
 class GetsAddresses(Question[bool]):
-    """Whether bevel-tui itself gives addresses to the load balancers of a cluster."""
+    """A query for whether bevel-tui itself assigns addresses to a cluster's load balancers."""
 
     cluster: str
 
 
 async def read_gets_addresses(access: ConnectedCluster) -> bool:
-    """Answer `GetsAddresses`."""
+    """Return whether bevel-tui itself assigns addresses to the cluster's load balancers."""
     if access.simulation is not None:
         return access.simulation.load_balancer
     return find_by_context(access.context) is not None
@@ -48,7 +48,7 @@ async def read_gets_addresses(access: ConnectedCluster) -> bool:
 def _list_if_readable(running: Running, cluster: str, kind: str) -> Sequence[Object] | None:
     try:
         return running.list(cluster, KINDS[kind], kind)
-    except (Forbidden, NoAnswer):  # a deployment does not need these lists, which can be large
+    except (Forbidden, NoAnswer):  # these lists can be large, and a deployment can do without them
         return None
 
 
@@ -63,22 +63,28 @@ def _read_objects(running: Running, cluster: str) -> ClusterFacts:
 
 
 def judge_same_cluster(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    """Report a cluster that the preset has listed before. A run that changes both would wait for its own Lease."""
+    """Report a cluster that appears twice in the preset.
+
+    A run that changed both entries would block on its own Lease.
+    """
     running = proposal.running
     uid = running.identities.get(cluster)
-    twins = [each.name for each in proposal.network.clusters if uid and running.identities.get(each.name) == uid]
-    if not twins or twins[0] == cluster:
+    aliases = [each.name for each in proposal.network.clusters if uid and running.identities.get(each.name) == uid]
+    if not aliases or aliases[0] == cluster:
         return []
     changing_steps = {step.cluster: step.id for step in proposal.plan.steps if will_change(step, proposal.decisions)}
-    step = changing_steps.get(cluster) or changing_steps.get(twins[0])
+    step = changing_steps.get(cluster) or changing_steps.get(aliases[0])
     if step is None:
         return []
-    is_certain = {cluster, twins[0]} <= changing_steps.keys() and _has_same_machines(running, twins[0], cluster)
-    return [Obstacle(cluster, step, describe_same_cluster(twins[0], cluster, is_certain=is_certain))]
+    is_certain = {cluster, aliases[0]} <= changing_steps.keys() and _has_same_machines(running, aliases[0], cluster)
+    return [Obstacle(cluster, step, describe_same_cluster(aliases[0], cluster, is_certain=is_certain))]
 
 
 def _has_same_machines(running: Running, *clusters: str) -> bool:
-    """Clusters that were cloned from one disk image or etcd snapshot share their UID, but not their machines."""
+    """Return whether two clusters run on the same machines.
+
+    Comparing UIDs is not enough, because clusters cloned from one disk image or etcd snapshot share their UID.
+    """
     first, second = ({_identify_machine(node) for node in _read_objects(running, name).nodes} for name in clusters)
     if first and second:
         return not first.isdisjoint(second)
@@ -91,7 +97,7 @@ def _identify_machine(node: KubeObject) -> tuple[str, ...]:
 
 
 def judge_ip_family(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    """Warn about an IPv6-only cluster that gets new releases."""
+    """Warn if new releases would be installed in an IPv6-only cluster."""
     step = next((release.step for release in releases if release.is_new), None)
     if step is None:
         return []
@@ -100,7 +106,10 @@ def judge_ip_family(proposal: Proposal, cluster: str, releases: Sequence[Planned
 
 
 def judge_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    """Report new claims that would get no volume. The first one stands for all, because they share their class."""
+    """Report new claims that could not be bound to a volume.
+
+    They share a StorageClass, so only the first is checked.
+    """
     running = proposal.running
     volumes = list_planned_volumes(running, cluster, [release.step for release in releases])
     new_claims = [
@@ -118,7 +127,7 @@ def judge_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRe
 
 
 def judge_load_balancer(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    """Report a gateway of ours whose Service has no address yet, and may not get one."""
+    """Report any gateway installed by bevel-tui whose Service has no address yet and may never get one."""
     running = proposal.running
     obstacles = []
     for step, service in _list_planned_balancers(proposal, cluster):

@@ -1,6 +1,6 @@
-"""The sum of the planned pods and claims of a namespace, against its ResourceQuotas.
+"""Check the total usage of a namespace's planned pods and claims against its ResourceQuotas.
 
-A dry run tries one pod at a time, and counts the pod that it would replace. So the sum is calculated here.
+Dry runs cannot do this: they test one pod at a time, and still count the pod that it would replace.
 """
 
 from __future__ import annotations
@@ -17,52 +17,55 @@ from bevel_tui.records.objects import ContainerSpec, KubeObject, Pod, PodSpec
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.quantities import quantity
 
-#: amounts by their names in quotas, in thousandths
+#: Resource amounts in thousandths, keyed by their ResourceQuota names.
 Usage = Counter[str]
 
 _ALIASES = {"cpu": "requests.cpu", "memory": "requests.memory", "count/pods": "pods"}
 _REMEDIES = {
     "storage": "Set smaller volumes in the preset (`pods.volume`, `pods.database_volume`, or `pods.size: small`), or raise the quota.",
-    "cpu": "Set less in the preset (`pods.resources`, or `pods.size: small`), or raise the quota.",
-    "memory": "Set less in the preset (`pods.resources`, or `pods.size: small`), or raise the quota.",
+    "cpu": "Request less in the preset (`pods.resources`, or `pods.size: small`), or raise the quota.",
+    "memory": "Request less in the preset (`pods.resources`, or `pods.size: small`), or raise the quota.",
 }
 
 
 def judge_quotas(
     running: Running, releases: Sequence[PlannedRelease], admitted: Mapping[tuple[str, str], Pod]
 ) -> list[Obstacle]:
-    """Return the quotas that the changing releases of one namespace exceed. `admitted` as in `DryRun`. Raises Forbidden."""
+    """Return an obstacle for each quota that the changing releases of one namespace would exceed.
+
+    `admitted` comes from `DryRun.admitted`. Raises Forbidden.
+    """
     first = releases[0].step
     namespace = running.namespace(first.cluster, first.namespace)
     quotas = map(KubeObject, running.list(first.cluster, "v1", "ResourceQuota", namespace.name))
-    # which pods a quota with scopes counts is known to the server only
+    # Only the API server knows which pods count towards a scoped quota.
     unscoped = [quota for quota in quotas if not quota.spec.keys() & {"scopes", "scopeSelector"}]
     if not unscoped:
         return []
-    lasting, job = _sum_planned(releases, admitted)
-    lasting.subtract(_sum_replaced(releases, map(Pod, namespace.pods), map(KubeObject, namespace.claims)))
-    problems = [problem for quota in unscoped for problem in _compare(namespace.name, quota, lasting, job)]
+    long_running, job = _sum_planned(releases, admitted)
+    long_running.subtract(_sum_replaced(releases, map(Pod, namespace.pods), map(KubeObject, namespace.claims)))
+    problems = [problem for quota in unscoped for problem in _check_quota(namespace.name, quota, long_running, job)]
     return [Obstacle(first.cluster, first.id, problem) for problem in problems]
 
 
-def _compare(namespace: str, quota: KubeObject, lasting: Usage, job: Usage) -> Iterator[Problem]:
-    """Yield a problem for each amount that is too small."""
+def _check_quota(namespace: str, quota: KubeObject, long_running: Usage, job: Usage) -> Iterator[Problem]:
+    """Yield a problem for each limit in the quota that would be exceeded."""
     for name, hard in quota.spec.mapping("hard").items():
         key = _ALIASES.get(name, name)
         limit = _to_thousandths(hard)
-        needed = _to_thousandths(quota.status.value("used", name)) + lasting[key] + job[key]
-        if lasting[key] + job[key] <= 0 or needed <= limit:
+        needed = _to_thousandths(quota.status.value("used", name)) + long_running[key] + job[key]
+        if long_running[key] + job[key] <= 0 or needed <= limit:
             continue
-        is_certain = (lasting[key] > 0 and needed - job[key] > limit) or job[key] > limit
+        is_certain = (long_running[key] > 0 and needed - job[key] > limit) or job[key] > limit
         when = " while a Job runs" if job[key] else ""
-        cause = f"allows {hard} of {name}, but the namespace needs {_format_amount(name, needed)}{when}"
+        cause = f"limits {name} to {hard}, but the namespace needs {_format_amount(name, needed)}{when}"
         remedy = _REMEDIES.get(name.rpartition(".")[2], "Raise the quota.")
         yield make_problem("QUOTA", f"ResourceQuota {namespace}/{quota.name} {cause}", remedy, is_certain=is_certain)
 
 
 def _sum_planned(releases: Iterable[PlannedRelease], admitted: Mapping[tuple[str, str], Pod]) -> tuple[Usage, Usage]:
-    """Return the usage of the lasting pods and the claims, and that of the largest Job."""
-    lasting = Usage()
+    """Return the total usage of the long-running pods and claims, and the usage of the largest Job."""
+    long_running = Usage()
     job = Usage()
     for release in releases:
         for obj in release.objects:
@@ -77,12 +80,12 @@ def _sum_planned(releases: Iterable[PlannedRelease], admitted: Mapping[tuple[str
             for claim in list_claims(obj):
                 usage += _measure_claim(KubeObject(claim))
             for _ in range(obj.replicas):
-                lasting += usage
-    return lasting, job
+                long_running += usage
+    return long_running, job
 
 
 def select_replaced_pods(releases: Iterable[PlannedRelease], pods: Iterable[Pod]) -> list[Pod]:
-    """Return those of the pods that the workloads of these releases keep running."""
+    """Return the active pods that belong to the long-running workloads of `releases`."""
     refs = (item.ref for release in releases for item in release.step.expects if item.ref.kind != "Job")
     names = {(ref.namespace, ref.name) for ref in refs}
     selected = []
@@ -94,7 +97,7 @@ def select_replaced_pods(releases: Iterable[PlannedRelease], pods: Iterable[Pod]
 
 
 def _sum_replaced(releases: Sequence[PlannedRelease], pods: Iterable[Pod], claims: Iterable[KubeObject]) -> Usage:
-    """Return the usage of the existing pods and claims of these releases."""
+    """Return the current usage of the releases' pods and claims."""
     names = {item.ref.name for release in releases for item in release.step.expects if item.ref.kind != "Job"}
     replaced = sum((measure_pod(pod.pod_spec) for pod in select_replaced_pods(releases, pods)), Usage())
     for claim in claims:
@@ -105,7 +108,7 @@ def _sum_replaced(releases: Sequence[PlannedRelease], pods: Iterable[Pod], claim
 
 
 def measure_pod(spec: PodSpec) -> Usage:
-    """Return the usage of a pod: the sum of its containers, or its largest init container if that is more."""
+    """Return a pod's resource usage: the sum of its containers or its largest init container, whichever is greater."""
     usage = Usage(pods=1000)
     largest = Usage()
     for container in spec.containers:

@@ -1,6 +1,7 @@
-"""The review of a run's changing releases by their clusters. A run that changes nothing sends no request for it.
+"""Run all admission checks on the releases that a run will change. If nothing changes, no requests are sent.
 
-`_judge_admission` is a pure rule about `Running`. Dry runs are questions like any other read, and `find_obstacles` answers them.
+`_check_admission` is a pure function of the observed state (`Running`). It requests dry runs like any other query, and
+`find_obstacles` supplies the readers that perform them.
 """
 
 from __future__ import annotations
@@ -36,7 +37,10 @@ from bevel_tui.records.objects import KubeObject
 
 
 async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None]) -> list[Obstacle]:
-    """Return what the clusters would refuse. `rendered` are manifests that Helm has rendered already. Raises BevelError."""
+    """Return the obstacles that the deployment would run into in its clusters.
+
+    `rendered` holds the manifests that Helm has already rendered. Raises BevelError.
+    """
     releases = await list_planned_releases(proposal, tools, rendered)
     readers: Readers = {
         ApiServerOf: lambda question: read_api_server(tools.clusters[question.cluster].client),
@@ -45,57 +49,60 @@ async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping
         PatchTrial: lambda trial: try_patch(tools.clusters[trial.cluster], trial),
         DryRunsOf: lambda question: try_releases(tools.clusters[question.cluster], question, releases),
     }
-    obstacles = await apply_rule(partial(_judge_admission, releases), proposal, tools.clusters, readers)
+    obstacles = await apply_rule(partial(_check_admission, releases), proposal, tools.clusters, readers)
     return [_mask_secrets(obstacle, tools.secrets.values()) for obstacle in obstacles]
 
 
-def _judge_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> list[Obstacle]:
-    """`releases` are the changing ones with pods. Each rule gets those of one cluster. Raises Forbidden and NoAnswer."""
+def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> list[Obstacle]:
+    """Apply each check to each cluster's share of `releases`, the changing releases that have pods.
+
+    Raises Forbidden or NoAnswer.
+    """
     rules = [
         preflight.judge_same_cluster,
         preflight.judge_ip_family,
-        _judge_new_namespaces,
-        _judge_volumes,
+        _check_new_namespaces,
+        _check_volumes,
         preflight.judge_storage,
-        _judge_namespaces,
-        _judge_nodes,
-        _judge_provider,
+        _check_namespaces,
+        _check_nodes,
+        _check_provider,
         preflight.judge_load_balancer,
-        _judge_gateway,
+        _check_gateway,
     ]
     if not proposal.network.probe.admission:
-        rules = [preflight.judge_same_cluster, _judge_volumes, _judge_provider, _judge_gateway]
-    rules.append(_judge_domain)
+        rules = [preflight.judge_same_cluster, _check_volumes, _check_provider, _check_gateway]
+    rules.append(_check_domain)
     names = [cluster.name for cluster in proposal.network.clusters if cluster.name in proposal.running.clusters]
     by_cluster = {name: [release for release in releases if release.step.cluster == name] for name in names}
     return collect_each(call, [partial(rule, proposal, name, by_cluster[name]) for rule in rules for name in names])
 
 
-def _judge_volumes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_volumes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
     return judge_volumes(proposal.running, cluster, [release.step for release in releases], proposal.former_steps)
 
 
-def _judge_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
     obstacles = judge_new_releases(proposal.running, proposal.network, releases)
-    lacks_nodes = any(obstacle.code.startswith("POD-SCHED-") for obstacle in obstacles)
-    return obstacles if lacks_nodes else obstacles + judge_free_room(proposal.running, releases)
+    is_unschedulable = any(obstacle.code.startswith("POD-SCHED-") for obstacle in obstacles)
+    return obstacles if is_unschedulable else obstacles + judge_free_room(proposal.running, releases)
 
 
-def _judge_domain(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_domain(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
     return judge_cluster_domain(proposal, cluster, [release.step for release in releases])
 
 
-def _judge_provider(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_provider(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
     return judge_provider(proposal.running, proposal.network, releases)
 
 
-def _judge_new_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_new_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
     unsettled = list_unsettled(proposal.decisions)
     steps = [step for step in proposal.plan.steps if step.cluster == cluster and step.id in unsettled]
     return judge_new_namespaces(proposal.running, cluster, steps)
 
 
-def _judge_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
     running = proposal.running
     names = dict.fromkeys(str(release.step.namespace) for release in releases)
     missing = tuple(select_each(lambda name: running.namespace(cluster, name).manifest is None, names))
@@ -103,7 +110,7 @@ def _judge_namespaces(proposal: Proposal, cluster: str, releases: Sequence[Plann
     if missing:
         questions.append(DryRunsOf(cluster, TRIAL_NAMESPACE, missing))
 
-    def judge(question: DryRunsOf) -> list[Obstacle]:
+    def check_namespace(question: DryRunsOf) -> list[Obstacle]:
         dry_run = running.answer(question)
         if question.planned == missing:
             return dry_run.list_general_obstacles(missing[0], _has_own_level(running, cluster, TRIAL_NAMESPACE))
@@ -113,7 +120,7 @@ def _judge_namespaces(proposal: Proposal, cluster: str, releases: Sequence[Plann
             obstacles += judge_quotas(running, own_releases, dry_run.admitted)
         return obstacles
 
-    return collect_each(judge, questions)
+    return collect_each(check_namespace, questions)
 
 
 def _has_own_level(running: Running, cluster: str, namespace: str) -> bool:
@@ -122,8 +129,8 @@ def _has_own_level(running: Running, cluster: str, namespace: str) -> bool:
     return False
 
 
-def _judge_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
-    """The gateway is judged if a release with routes changes, or if the gateway refuses its routes."""
+def _check_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+    """Check the existing gateway if a release with routes will change, or if the gateway has rejected its routes."""
     network = proposal.network
     unsettled_ids = list_unsettled(proposal.decisions)
     own_steps = [step for step in select_releases(proposal.plan.steps) if step.cluster == cluster and step.managed]
@@ -139,13 +146,13 @@ def _judge_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedR
 
 
 def _list_namespaces(proposal: Proposal, cluster: str) -> frozenset[str]:
-    """The namespaces that organizations have now, or had in the last deployment."""
+    """Return the namespaces that organizations use in the cluster, now or in the previous deployment."""
     steps = (*proposal.plan.steps, *proposal.former_steps)
     return frozenset(str(step.namespace) for step in steps if step.cluster == cluster and step.organization)
 
 
 def _mask_secrets(obstacle: Obstacle, secrets: Sequence[str]) -> Obstacle:
-    """Policies quote the fields that they refuse."""
+    """Mask secrets in the obstacle's cause, because policies quote the fields that they reject."""
     cause = obstacle.problem.cause
     for secret in secrets:
         if secret:

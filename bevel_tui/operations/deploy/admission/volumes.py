@@ -1,4 +1,7 @@
-"""Changes that existing claims cannot follow: another class, a smaller size, or a larger one without expansion."""
+"""Detect changes that cannot be applied to existing claims.
+
+A claim cannot change its StorageClass or shrink, and it can only grow if its StorageClass allows expansion.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,10 @@ _FIELDS = "`pods.volume`, `pods.database_volume` or `pods.size`"
 
 @dataclass(frozen=True, slots=True)
 class PatchTrial(Question[str]):
-    """The API server's refusal of a merge patch (JSON) in a dry run. Empty if it accepts the patch."""
+    """A query that dry-runs a JSON merge patch.
+
+    The result is the rejection message, or empty if the patch is accepted.
+    """
 
     cluster: str
     ref: ObjectRef
@@ -39,7 +45,7 @@ class PatchTrial(Question[str]):
 
 
 async def try_patch(access: ConnectedCluster, trial: PatchTrial) -> str:
-    """Answer a `PatchTrial`. Raises ApiError."""
+    """Dry-run a patch and return the API server's rejection message, or "" if it is accepted. Raises ApiError."""
     try:
         await access.client.try_patch(trial.ref, json.loads(trial.patch))
     except ApiError as error:
@@ -52,31 +58,32 @@ async def try_patch(access: ConnectedCluster, trial: PatchTrial) -> str:
 def judge_volumes(
     running: Running, cluster: str, steps: Sequence[ReleaseStep], former_steps: Sequence[Step] = ()
 ) -> list[Obstacle]:
-    """Return the obstacles for the claims of the changing releases in one cluster. Pure.
+    """Return the obstacles to updating the claims of one cluster's changing releases.
 
-    `former_steps` are those of the last deployment. They stand for StatefulSets that were removed without their claims.
+    `former_steps` are the steps of the previous deployment. They supply the claim templates of StatefulSets that were
+    deleted while their claims were retained.
     """
     former = {step.id: step for step in former_steps if isinstance(step, ReleaseStep)}
     claims = list_planned_volumes(running, cluster, steps)
 
-    def judge_claim(claim: tuple[ReleaseStep, PlannedClaim]) -> Obstacle | None:
+    def check_claim(claim: tuple[ReleaseStep, PlannedClaim]) -> Obstacle | None:
         step, planned = claim
-        installed = planned.installed or _find_former_template(former.get(step.id), planned)
+        installed = planned.installed or _find_previous_template(former.get(step.id), planned)
         problem = _check_template(step, planned, installed) or _check_expansion(running, cluster, planned)
         return Obstacle(cluster, step.id, make_problem("PVC-RESIZE", *problem)) if problem else None
 
-    return [obstacle for obstacle in apply_to_each(judge_claim, claims) if obstacle is not None]
+    return [obstacle for obstacle in apply_to_each(check_claim, claims) if obstacle is not None]
 
 
 def list_planned_volumes(
     running: Running, cluster: str, steps: Sequence[ReleaseStep]
 ) -> list[tuple[ReleaseStep, PlannedClaim]]:
-    """Return the claims that these releases need, both new and existing ones."""
+    """Return all claims that the releases need, whether they already exist or not."""
     objects = dict(pair_each(partial(running.get, cluster), (ref for step in steps for ref in list_claim_refs(step))))
     return [(step, planned) for step in steps for planned in list_planned_claims(step, objects.get)]
 
 
-def _find_former_template(former: ReleaseStep | None, planned: PlannedClaim) -> Object | None:
+def _find_previous_template(former: ReleaseStep | None, planned: PlannedClaim) -> Object | None:
     if former is None or planned.claim is None:
         return None
     for obj in map(Workload, manifests(former)):
@@ -89,36 +96,36 @@ def _find_former_template(former: ReleaseStep | None, planned: PlannedClaim) -> 
 
 
 def _get_class_name(claim: Object) -> str | None:
-    """None asks for the default class, and an empty name for no class."""
+    """Return the claim's StorageClass name. None means the default class, and "" means no class."""
     name: str | None = KubeObject(claim).spec.value("storageClassName")
     return name
 
 
 def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object | None) -> tuple[str, str] | None:
-    """Return the cause and the remedy if a node would get another class or a smaller volume than its `installed` template."""
+    """Return a cause and remedy if the planned claim changes the `installed` template's class or shrinks the volume."""
     if installed is None or planned.claim is None:
         return None
     name = f"claim {step.namespace}/{planned.ref.name}"
     old_class = _get_class_name(installed)
     new_class = _get_class_name(planned.template)
-    # a restore can give the claim another class, which the preset then follows
+    # A restore can move the claim to another class, in which case the preset is allowed to match it.
     follows_claim = planned.installed is None and new_class in (None, _get_class_name(planned.claim))
     if CLUSTER_CLASS in step.patches and old_class != new_class and not follows_claim:
         return (
             f"{name} cannot change its StorageClass from {old_class or 'the default'} to {new_class or 'the default'}",
-            "Restore `clusters[].storage` in the preset. To move volumes, use bevel-tui backup and restore --storage-class.",
+            "Revert `clusters[].storage` in the preset. To move volumes, use bevel-tui backup and restore --storage-class.",
         )
-    present = get_size(planned.claim)
-    if quantity(planned.size) < min(quantity(present), quantity(get_size(installed))):
+    current_size = get_size(planned.claim)
+    if quantity(planned.size) < min(quantity(current_size), quantity(get_size(installed))):
         return (
-            f"{name} has {present}, and cannot shrink to {planned.size}",
-            f"Set at least {present} in the preset ({_FIELDS}).",
+            f"{name} is {current_size} and cannot shrink to {planned.size}",
+            f"Set at least {current_size} in the preset ({_FIELDS}).",
         )
     return None
 
 
 def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> tuple[str, str] | None:
-    """Return the cause and the remedy if the cluster would refuse the larger size of a claim."""
+    """Return a cause and remedy if the cluster would reject the claim's expansion."""
     if not planned.must_grow or planned.claim is None:
         return None
     name = _get_class_name(planned.claim) or ""

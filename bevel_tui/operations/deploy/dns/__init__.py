@@ -1,1 +1,1 @@
-"""Addresses of gateways and their DNS records. They are steps of the plan, because nodes reach their peers by name."""
+"""Gateway addresses and their DNS records. These are steps in the plan because nodes reach their peers by hostname."""

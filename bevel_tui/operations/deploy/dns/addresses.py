@@ -1,7 +1,7 @@
-"""Addresses of gateways and nodes that are unknown while planning, and addresses that a ledger has recorded.
+"""Look up gateway and node addresses that are unknown at planning time, and addresses recorded in a ledger.
 
-Indy's pool genesis permanently contains the IPv4 address of every steward. The address must be known before the genesis
-is created and must never change. The checks at the end compare both.
+Indy's pool genesis permanently records each steward's IPv4 address, so the address must be known before the genesis is
+created and must never change. The final checks compare the recorded address with the current one.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from bevel_tui.records.objects import JsonView, KubeObject
 from bevel_tui.records.steps import AddressStep, ClusterFact, Endpoint, ObjectRef, Recorded
 from bevel_tui.records.text.address_names import is_ipv4
 
-if TYPE_CHECKING:  # `status` reads addresses without a run
+if TYPE_CHECKING:  # `status` uses this module without a run
     from bevel_tui.clusters.cluster_values import AddressOf
     from bevel_tui.operations.deploy.run.run_context import RunContext
 
@@ -32,18 +32,18 @@ _REMEDY = "Set the cluster's static IPv4 address in the preset: clusters[].publi
 
 
 def find_gateway_step(plan: Plan, cluster: str) -> AddressStep | None:
-    """Return the step that has the address of a cluster's gateway; None if no gateway is planned."""
+    """Return the step that provides a cluster's gateway address, or None if no gateway is planned."""
     return find_gateway(plan.steps, cluster)
 
 
 async def read_gateway_addresses(client: ClusterClient, step: AddressStep | None) -> tuple[str, ...]:
-    """Return the addresses of a gateway. Empty if it is not planned, or does not exist. Raises ApiError."""
+    """Return a gateway's addresses, or an empty tuple if it is not planned or does not exist. Raises ApiError."""
     service = None if step is None else await read_gateway_service(client.get, step)
     return balancer_addresses(service or {})
 
 
 def in_plan(ctx: RunContext, here: str) -> AddressOf:
-    """Return a function that finds addresses for steps in cluster `here`."""
+    """Return a function that looks up addresses for the steps in cluster `here`."""
 
     async def address_of(fact: ClusterFact) -> str:
         name = fact.cluster or here
@@ -59,7 +59,7 @@ def in_plan(ctx: RunContext, here: str) -> AddressOf:
 
 
 async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, plan: Plan) -> str:
-    """Return the IPv4 address that a fact refers to. Raises BevelError(STEP_FAILED), and ApiError."""
+    """Return the IPv4 address that `fact` refers to. Raises BevelError(STEP_FAILED) or ApiError."""
     if fact.what == "node-address":
         node_ips = await node_addresses(client)
         if node_ips:
@@ -69,7 +69,7 @@ async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, p
     ipv4_addresses = choose_addresses([address for address in gateway_addresses if is_ipv4(address)])
     if ipv4_addresses:
         return ipv4_addresses[0]
-    problem = f"has only {', '.join(gateway_addresses)}" if gateway_addresses else "has none"
+    problem = f"only has {', '.join(gateway_addresses)}" if gateway_addresses else "has none"
     raise BevelError(
         Code.STEP_FAILED,
         f"the gateway in cluster {cluster} needs an IPv4 address, but its Service {problem}",
@@ -80,7 +80,7 @@ async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, p
 async def node_addresses(client: ClusterClient) -> tuple[str, ...]:
     """Return the IPv4 addresses of a cluster's nodes, sorted by node name. Raises ApiError.
 
-    The external address of a node takes precedence over the internal one.
+    A node's external address takes precedence over its internal one.
     """
     ipv4_addresses = []
     for node in sorted(map(KubeObject, await client.list("v1", "Node")), key=lambda node: node.name):
@@ -93,9 +93,9 @@ async def node_addresses(client: ClusterClient) -> tuple[str, ...]:
 
 
 async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient, plan: Plan) -> tuple[Endpoint, ...]:
-    """Return the endpoints of one cluster with the address that the ledger has recorded, or else the current one.
+    """Fill in the addresses of one cluster's endpoints, preferring the address in the ledger to the current one.
 
-    An unknown address keeps its description. Raises ApiError.
+    If neither is known, the endpoint keeps its descriptive placeholder. Raises ApiError.
     """
     objects: dict[ObjectRef, KubeObject] = {}
     current: dict[ClusterFact | None, str | None] = {}
@@ -114,15 +114,15 @@ async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient,
                 current[fact] = await find_address(fact, endpoint.cluster, client, plan)
         host = written or current.get(fact) or endpoint.host
         if fact is None and host != endpoint.host:
-            # The ledger has recorded another address than the preset. A check must show whether it still leads to this
-            # cluster.
+            # The address in the ledger differs from the one in the preset, so a check has to verify that it still
+            # points to this cluster.
             fact = ClusterFact("node-address" if endpoint.node_port else "gateway-address")
         located_endpoints.append(replace(endpoint, host=host, address=fact))
     return tuple(located_endpoints)
 
 
 def read_recorded_address(recorded: Recorded, text: str) -> str | None:
-    """Return the address in the text that `recorded` refers to; None if there is none."""
+    """Extract the address that `recorded` refers to from JSON lines, or return None if it is not there."""
     for line in text.splitlines():
         try:
             document = JsonView(json.loads(line))
@@ -134,7 +134,7 @@ def read_recorded_address(recorded: Recorded, text: str) -> str | None:
 
 
 async def nodes_or_none(client: ClusterClient) -> tuple[str, ...]:
-    """Return the same as `node_addresses`, or an empty tuple if the user may not list nodes."""
+    """Return the nodes' IPv4 addresses, or an empty tuple if the user is not allowed to list nodes."""
     try:
         return await node_addresses(client)
     except ApiError as error:

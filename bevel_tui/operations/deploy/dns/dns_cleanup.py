@@ -1,9 +1,9 @@
-"""Removal of a domain's DNS records before its gateway is removed.
+"""Remove a domain's DNS records before its gateway is removed.
 
-A record that remains is a risk: the next owner of the address could respond under the network's names. In mode rfc2136,
-bevel-tui removes its records itself. In mode external-dns, it removes the names from the gateway's Service, and
-external-dns deletes the records. The step then waits until authoritative servers confirm this, because the controller
-may be removed next.
+A dangling record is a security risk, because the next owner of the address could respond under the network's hostnames.
+In rfc2136 mode, bevel-tui deletes its records directly. In external-dns mode, it removes the hostnames from the
+gateway's Service so that external-dns deletes the records. It then waits for the authoritative servers to confirm the
+deletion, because external-dns itself may be removed next.
 """
 
 from __future__ import annotations
@@ -27,18 +27,22 @@ from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
-#: seconds to wait for external-dns, which reconciles every minute (``interval`` in its chart); some providers are slow
+#: Seconds to wait for external-dns. It reconciles once a minute (``interval`` in its chart), and some providers are
+#: slow.
 PATIENCE = 180.0
-#: seconds to wait instead if no authoritative server can be queried from this machine
+#: Seconds to wait instead if this machine cannot query any authoritative server.
 BLIND = 75.0
-#: seconds between two queries
+#: Seconds between queries.
 ROUND = 3.0
 
 
 async def has_dns_records(
     reach: Reachability, step: DnsStep, gateway: AddressStep | None, access: ConnectedCluster
 ) -> bool:
-    """Whether there are records to remove. If the name server cannot be queried, returns True. Raises ApiError."""
+    """Return whether there are DNS records to remove, assuming so if the name server is unreachable.
+
+    Raises ApiError.
+    """
     if step.update is None:
         if gateway is None:
             return False
@@ -56,7 +60,10 @@ async def has_dns_records(
 
 
 async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, cancel: Cancellation) -> Result:
-    """Remove the records, unless they have been changed. Raises ApiError, and BevelError for a missing key."""
+    """Remove the domain's DNS records, unless someone else has changed them.
+
+    Raises ApiError, or BevelError if the update key is missing.
+    """
     gateway = find_gateway(run.proposal.all_steps, step.cluster)
     gateway_addresses = await read_gateway_addresses(access.client, gateway)
     if step.update is None:
@@ -73,26 +80,26 @@ async def withdraw_records(run: Run, step: DnsStep, access: ConnectedCluster, ca
     if dns_change.outcome == "removed":
         run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: {dns_change.words}"))
         return Result("ok")
-    return Result("unchanged", f"left alone: {dns_change.words}")
+    return Result("unchanged", f"left in place: {dns_change.words}")
 
 
 async def _remove_by_external_dns(
     run: Run, step: DnsStep, ref: ObjectRef | None, gateway_addresses: tuple[str, ...], cancel: Cancellation
 ) -> Result:
-    """Remove the names from the Service, and wait until external-dns has deleted the records. Report remaining records."""
+    """Remove the hostnames from the Service and wait for external-dns to delete the records. Warn if any remain."""
     access = run.clusters[step.cluster]
     reach = run.backends.reach(run.network, run.options)
     has_changed, obstacle = await _remove_names(access, step, ref)
     loop = asyncio.get_running_loop()
-    began = loop.time()
+    started = loop.time()
     waited = False
     while True:
         still_resolves = await reach.leads(access, step, gateway_addresses) if gateway_addresses else False
         if still_resolves is False:
             if waited:
-                run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: *.{step.domain} is gone"))
+                run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: *.{step.domain} was removed"))
             return Result("ok" if has_changed or waited else "unchanged")
-        obstacle = obstacle or _explain_long_wait(loop.time() - began, is_blind=still_resolves is None)
+        obstacle = obstacle or _explain_timeout(loop.time() - started, is_unverifiable=still_resolves is None)
         if obstacle is not None:
             text = (
                 f"DNS: *.{step.domain} may still resolve to {' '.join(gateway_addresses)}, the gateway that is being removed: "
@@ -110,7 +117,10 @@ async def _remove_by_external_dns(
 
 
 async def _remove_names(access: ConnectedCluster, step: DnsStep, ref: ObjectRef | None) -> tuple[bool, str | None]:
-    """Return whether the Service has changed, and why the records will stay nevertheless. Raises ApiError."""
+    """Remove the hostnames from the Service. Raises ApiError.
+
+    Return whether the Service changed, and the reason why the records will not be deleted, if there is one.
+    """
     has_changed = False
     try:
         has_changed = ref is not None and await external_dns.unannounce(access, step, ref)
@@ -119,11 +129,14 @@ async def _remove_names(access: ConnectedCluster, step: DnsStep, ref: ObjectRef 
         if error.status != 403 or ref is None:
             raise
         service = f"{ref.namespace}/{ref.name}"
-        return has_changed, f"its name remains on Service {service}, which you do not have permission to change"
+        return (
+            has_changed,
+            f"its hostname is still set on Service {service}, which you do not have permission to change",
+        )
 
 
-def _explain_long_wait(seconds: float, *, is_blind: bool) -> str | None:
-    """Return why the wait ends now, or None if it goes on."""
-    if is_blind:
+def _explain_timeout(seconds: float, *, is_unverifiable: bool) -> str | None:
+    """Return the reason to give up after waiting for `seconds`, or None to keep waiting."""
+    if is_unverifiable:
         return "this machine cannot reach an authoritative server to confirm its deletion" if seconds >= BLIND else None
     return f"external-dns did not remove it within {PATIENCE:.0f} s" if seconds >= PATIENCE else None

@@ -1,8 +1,8 @@
-"""DNS step: shows the records to create and continues when the names resolve to the gateway.
+"""The DNS step, which shows the records to create and waits until the hostnames resolve to the gateway.
 
-While a domain moves to another gateway, the plan keeps the former one and its routes until the DNS steps have ended
-(`plan.route_chart`). So a step moves the names only when the new gateway answers, and ends only when no resolver can have
-the former address any more.
+When a domain moves to another gateway, the plan keeps the previous gateway and its routes until the DNS steps finish
+(see `plan.route_chart`). To avoid downtime, the step switches the records only after the new gateway responds, and
+finishes only after the previous address has expired from resolver caches.
 """
 
 from __future__ import annotations
@@ -43,46 +43,51 @@ from bevel_tui.records.steps import AddressStep, DnsStep, Endpoint
 from bevel_tui.records.text import address_names
 from bevel_tui.tasks import run_tasks
 
-#: seconds until an update is sent again to a server that did not accept it
+#: Seconds to wait before resending an update that the server did not accept.
 AGAIN = 5.0
-#: seconds until names that contain an address must resolve; there is no record that somebody could still create
+#: Seconds to wait for hostnames with an embedded address to resolve. These need no records, so waiting longer won't
+#: help.
 ADDRESS_NAMES_PATIENCE = 60.0
-#: seconds between two examinations of external-dns while the records are missing, at first and at most
+#: The initial and maximum interval, in seconds, between checks of external-dns while the records are missing.
 FIRST_PAUSE = 2.0
 LONGEST_PAUSE = 20.0
-#: request ids and local ports, which differ each time that an error recurs
+#: Matches request IDs and local ports, which vary between occurrences of the same error.
 _NUMBERED_WORD = re.compile(r"\S*\d\S*")
-#: seconds between two trials of the new gateway
-_TRIAL_PAUSE = 2.0
-_STOPPED = Result("cancelled", "stopped; the former gateway still serves the network")
+#: Seconds between probes of the new gateway.
+_PROBE_INTERVAL_SECONDS = 2.0
+_STOPPED = Result("cancelled", "stopped; the previous gateway still serves the network")
 
 
 async def perform(ctx: RunContext, step: DnsStep) -> Result:
-    """Wait until the names resolve to the gateway's addresses, or the run stops."""
+    """Wait until the hostnames resolve to the gateway's addresses or the run is stopped."""
     addresses = ctx.progress.gateway_addresses.get(step.address_step, ())
     if has_address_names(ctx, step):
         return await _check_address_names(ctx, step, addresses)
-    if step.mode in ("rfc2136", "external-dns") and (reason := describe_unpublishable(addresses)):
-        text = f"No DNS record can point to cluster {step.cluster}: {reason}."
-        return Result.failed(text, UNPUBLISHABLE_REMEDY, code=Code.GATEWAY_ADDRESS)
-    former = await _find_former_gateway(ctx, step)
-    if former is not None and (stopped := await _wait_for_new_gateway(ctx, step, former)):
-        return stopped
+    if step.mode in ("rfc2136", "external-dns"):
+        reason = describe_unpublishable(addresses)
+        if reason:
+            text = f"Cannot create DNS records for cluster {step.cluster}: {reason}."
+            return Result.failed(text, UNPUBLISHABLE_REMEDY, code=Code.GATEWAY_ADDRESS)
+    previous = await _find_previous_gateway(ctx, step)
+    if previous is not None:
+        stopped = await _wait_for_new_gateway(ctx, step, previous)
+        if stopped:
+            return stopped
     writing = await _write_records(ctx, step, addresses)
     if writing.outcome not in DONE:
         return writing
     is_written = writing.outcome == "ok"
     if step.mode == "external-dns":
         is_written = await _annotate_service(ctx, step)
-        if former is not None:
-            await _take_names_from(ctx, step, former)
-    return await _wait_for_records(ctx, step, addresses, is_written=is_written, is_moving=former is not None)
+        if previous is not None:
+            await _take_names_from(ctx, step, previous)
+    return await _wait_for_records(ctx, step, addresses, is_written=is_written, is_moving=previous is not None)
 
 
-async def _take_names_from(ctx: RunContext, step: DnsStep, former: AddressStep) -> None:
-    ctx.progress.created.discard(step.id)  # a rollback would delete the records
-    if former.annotated_service != get_gateway_of(ctx.plan.steps, step).annotated_service:
-        await external_dns.unannounce(ctx.access(step), replace(step, annotate=False), former.annotated_service)
+async def _take_names_from(ctx: RunContext, step: DnsStep, previous: AddressStep) -> None:
+    ctx.progress.created.discard(step.id)  # otherwise a rollback would delete the records
+    if previous.annotated_service != get_gateway_of(ctx.plan.steps, step).annotated_service:
+        await external_dns.unannounce(ctx.access(step), replace(step, annotate=False), previous.annotated_service)
 
 
 async def _wait_for_records(
@@ -104,25 +109,28 @@ async def _wait_for_records(
 
 
 class _RecordWait:
-    """The wait for a domain's records. It reports the answers of the name servers, and what hinders external-dns."""
+    """Waits for a domain's DNS records, reporting the name servers' responses and any problems with external-dns."""
 
     def __init__(self, ctx: RunContext, step: DnsStep) -> None:
         self._ctx = ctx
         self._step = step
-        #: the reasons that were reported last; empty if the records existed at once
+        #: The most recently reported reasons for waiting. Empty if the records already existed.
         self.waiting_for: tuple[str, ...] = ()
         self._remedy = ""
         self._warnings: set[str] = set()
 
     async def until_ready(self, addresses: tuple[str, ...]) -> GateState:
-        """Return the state in which the names lead to these addresses."""
+        """Wait until the hostnames resolve to `addresses`, and return the final state."""
         states = self._ctx.tools.reach.gate(self._ctx.access(self._step), self._step, addresses)
         async with contextlib.aclosing(states):
             state = await self._follow(states, addresses)
         return state or await self.until_ready(self._ctx.progress.gateway_addresses[self._step.address_step])
 
     async def _refresh_addresses(self, addresses: tuple[str, ...]) -> bool:
-        """Read the gateway again, and return whether its addresses have changed. ServiceLB adds one node at a time."""
+        """Re-read the gateway and return whether its addresses have changed.
+
+        This happens with ServiceLB, which adds one node's address at a time.
+        """
         ctx = self._ctx
         step = self._step
         current = addresses
@@ -134,7 +142,7 @@ class _RecordWait:
         return True
 
     async def _follow(self, states: AsyncIterator[GateState], addresses: tuple[str, ...]) -> GateState | None:
-        """Return the first state that is ready, or None if the gateway has other addresses by now."""
+        """Return the first ready state, or None if the gateway's addresses change in the meantime."""
         state = await anext(states)
         while not state.ready:
             if state.elsewhere and await self._refresh_addresses(addresses):
@@ -142,7 +150,7 @@ class _RecordWait:
             self._report_records(state)
             await self._report_obstacle(state)
             async with run_tasks(anext(states)) as (next_state,):
-                # the answers of the name servers stay the same when external-dns begins to fail
+                # Keep checking external-dns, because the DNS responses do not change when it starts failing.
                 pause = FIRST_PAUSE
                 while not (await asyncio.wait({next_state}, timeout=pause))[0]:
                     await self._report_obstacle(state)
@@ -151,7 +159,7 @@ class _RecordWait:
         return state
 
     def explain_stop(self) -> Result:
-        """Return the result of a wait that the user or the run's time limit has ended."""
+        """Return the step's result after the wait was stopped by the user or by the run's time limit."""
         if not self._ctx.cancel.expired:
             return Result("cancelled", f"stopped while waiting for the DNS records for {self._step.domain}")
         awaited = "; ".join(self.waiting_for) or f"the DNS records for {self._step.domain}"
@@ -199,7 +207,7 @@ class _RecordWait:
 
 
 async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> None:
-    """Report that the names lead to the gateway, and let the cluster's DNS learn them before pods need them."""
+    """Report that the hostnames resolve to the gateway, and warm up the cluster's DNS before pods need them."""
     ctx.emit(
         DnsReady(
             step=step.id,
@@ -209,25 +217,25 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
             behind=dict(state.behind),
         )
     )
-    # behind NAT, a private zone with the private address is split DNS; the checks find out whether it works
+    # Behind NAT, a private zone with the private address is normal split DNS. The checks verify that it works.
     if state.is_hidden and get_gateway_of(ctx.plan.steps, step).public_address is None:
-        text = f"Correct {state.waiting_for}. Pods that use this zone do not reach the gateway either."
+        text = f"Fix {state.waiting_for}. Pods that use this zone cannot reach the gateway either."
         ctx.warn(step, text, code="dns-split-horizon")
     if state.is_only_inside:
-        text = f"Pods in cluster {step.cluster} resolve the names in {step.domain}, but this machine does not. {ONLY_INSIDE_REMEDY}"
+        text = f"Pods in cluster {step.cluster} can resolve names in {step.domain}, but this machine cannot. {ONLY_INSIDE_REMEDY}"
         ctx.warn(step, text, code=ONLY_INSIDE)
     with contextlib.suppress(ApiError, Forbidden, NoAnswer):
         await ctx.cancel.unless_stopped(query_early(ctx, step.cluster))
 
 
 async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result:
-    """Check that the names contain the gateway's present address, and that they resolve."""
+    """Check that the hostnames contain the gateway's current address and that they resolve."""
     gateway = get_gateway_of(ctx.plan.steps, step).service
     address = str(address_names.read_address(step.domain))
     service = f"{gateway.namespace}/{gateway.name}"
     if address not in addresses and all(map(is_ip, addresses)):
         cause = (
-            f"The host names for cluster {step.cluster} contain {address}, but its gateway now has the "
+            f"The hostnames for cluster {step.cluster} contain {address}, but its gateway now has the "
             f"address {' '.join(addresses)}. Nodes in other clusters cannot reach it by these names."
         )
         return Result.failed(cause, address_names.advise_address(address, service), code=Code.GATEWAY_ADDRESS)
@@ -246,7 +254,7 @@ async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[
             await _report_ready(ctx, step, state)
             return Result("unchanged")
         if state.elsewhere and address not in state.elsewhere:
-            cause = f"The name servers for {step.domain} answer with {' '.join(state.elsewhere)} instead of {address}."
+            cause = f"The name servers for {step.domain} return {' '.join(state.elsewhere)} instead of {address}."
             remedy = address_names.advise_blocked_address(step.domain, service)
             return Result.failed(cause, remedy, code=Code.GATEWAY_ADDRESS)
         problem = state.waiting_for
@@ -257,7 +265,7 @@ async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[
 async def find_dns_obstacle(
     reach: Reachability, access: ConnectedCluster, plan: Plan, step: DnsStep
 ) -> CheckResult | None:
-    """Return the problem that prevents external-dns from creating the records. None if there is none, or it is unknown."""
+    """Return the problem that keeps external-dns from creating the records, or None if no problem is found."""
     if step.mode != "external-dns" or not step.domain:
         return None
     with contextlib.suppress(ApiError):
@@ -267,14 +275,16 @@ async def find_dns_obstacle(
 
 
 async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result:
-    """Write the records to the zone, if the step has a key. Without a response, repeat that until the step's timeout."""
+    """Write the records to the zone if the step has an update key, retrying transient errors until the step times out."""
     if step.update is None:
         return Result("unchanged")
     secret = ctx.tools.secrets.value(step.update.key)
-    friends = frozenset(neighbour.network for neighbour in ctx.proposal.shared.neighbours.get(step.cluster, ()))
+    neighbour_networks = frozenset(
+        neighbour.network for neighbour in ctx.proposal.shared.neighbours.get(step.cluster, ())
+    )
     while not ctx.cancel.stopping.is_set():
         try:
-            zone_change = await ctx.tools.reach.publish(ctx.access(step), step, addresses, secret, friends)
+            zone_change = await ctx.tools.reach.publish(ctx.access(step), step, addresses, secret, neighbour_networks)
         except UpdateError as error:
             if error.problem.is_final:
                 return Result.failed(str(error), error.problem.remedy)
@@ -292,9 +302,9 @@ async def _write_records(ctx: RunContext, step: DnsStep, addresses: tuple[str, .
 
 
 async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
-    """Add the domain to the annotation on the gateway's Service for external-dns, if it is missing. Raises ApiError.
+    """Add the domain to the external-dns annotation of the gateway's Service, and return whether it was missing.
 
-    It is missing on a gateway that existed before, and after an interrupted removal.
+    It is missing on a pre-existing gateway and after an interrupted removal. Raises ApiError.
     """
     gateway = get_gateway_of(ctx.plan.steps, step)
     service = gateway.annotated_service
@@ -303,68 +313,75 @@ async def _annotate_service(ctx: RunContext, step: DnsStep) -> bool:
     if is_changed:
         ctx.progress.changed.add(step.id)
         service_name = f"{service.namespace}/{service.name}"
-        text = f"DNS: {service_name} is annotated with {', '.join(external_dns.names_of(step))} for external-dns"
+        text = f"DNS: annotated {service_name} with {', '.join(external_dns.names_of(step))} for external-dns"
         ctx.notify(step, text)
-    # `created` makes a rollback remove the names first, while external-dns still runs and can delete the records
+    # Marking the step as created makes a rollback remove the hostnames first, while external-dns can still delete the
+    # records.
     if is_changed or {gateway_ready_id(step.cluster), external_dns_id(step.cluster)} & ctx.progress.created:
         ctx.progress.created.add(step.id)
     return is_changed
 
 
 def name_service(gateway: AddressStep) -> str | None:
-    """Return a gateway's Service as ``namespace/name``. None for a Gateway."""
+    """Return a gateway's Service as ``namespace/name``, or None if it is a Gateway API Gateway."""
     return f"{gateway.service.namespace}/{gateway.service.name}" if gateway.service.kind == "Service" else None
 
 
-async def _find_former_gateway(ctx: RunContext, step: DnsStep) -> AddressStep | None:
-    """Return the gateway that served the step's domain before this run, if it is another one and exists. Raises ApiError."""
+async def _find_previous_gateway(ctx: RunContext, step: DnsStep) -> AddressStep | None:
+    """Return the gateway that the step's domain is moving away from, if there is one and it still exists.
+
+    Raises ApiError.
+    """
     if not platform(ctx.network.platform.type).has_own_routes(ctx.network.gateway.type):
         return None
     former_steps = {each.id: each for each in ctx.proposal.former_steps}
     names = former_steps.get(step.id)
-    former = former_steps.get(step.address_step)
-    if not isinstance(names, DnsStep) or names.domain != step.domain or not isinstance(former, AddressStep):
+    previous = former_steps.get(step.address_step)
+    if not isinstance(names, DnsStep) or names.domain != step.domain or not isinstance(previous, AddressStep):
         return None
-    if former.service == get_gateway_of(ctx.plan.steps, step).service:
+    if previous.service == get_gateway_of(ctx.plan.steps, step).service:
         return None
-    return former if await read_gateway_service(ctx.access(step).client.get, former) else None
+    return previous if await read_gateway_service(ctx.access(step).client.get, previous) else None
 
 
-async def _wait_for_new_gateway(ctx: RunContext, step: DnsStep, former: AddressStep) -> Result | None:
-    """Return None when the running nodes answer through the new gateway, or else the result of a stop. Raises ApiError."""
+async def _wait_for_new_gateway(ctx: RunContext, step: DnsStep, previous: AddressStep) -> Result | None:
+    """Wait until the running nodes respond through the new gateway. Raises ApiError.
+
+    Return None on success, or the step's result if the run is stopped first.
+    """
     access = ctx.access(step)
     addresses = ctx.progress.gateway_addresses[step.address_step]
     endpoints = _list_served_endpoints(ctx, step.cluster)
-    former_addresses = await read_gateway_addresses(access.client, former)
-    silent = await ctx.tools.reach.try_gateway(access, endpoints, former_addresses)
-    # a node that is down says nothing about a gateway, but some node must prove the new one
-    endpoints = [endpoint for endpoint in endpoints if endpoint.id not in silent] or endpoints
+    previous_addresses = await read_gateway_addresses(access.client, previous)
+    unresponsive = await ctx.tools.reach.try_gateway(access, endpoints, previous_addresses)
+    # Skip nodes that are already down, but if all are, still require a response through the new gateway.
+    endpoints = [endpoint for endpoint in endpoints if endpoint.id not in unresponsive] or endpoints
     reported = ""
     while failures := await ctx.tools.reach.try_gateway(access, endpoints, addresses):
-        waiting = f"an answer through the new gateway, before the names move: {min(failures.values())}"
+        waiting = f"a response through the new gateway before switching DNS: {min(failures.values())}"
         if waiting != reported:
             reported = waiting
             ctx.report_wait(step, waiting)
-        if await ctx.cancel.pause(_TRIAL_PAUSE):
+        if await ctx.cancel.pause(_PROBE_INTERVAL_SECONDS):
             return _STOPPED
-    text = f"The new gateway at {' '.join(addresses)} serves {len(endpoints)} endpoints, so {step.domain} can move."
+    text = f"The new gateway at {' '.join(addresses)} serves {len(endpoints)} endpoints, so {step.domain} can switch to it."
     ctx.notify(step, text, code="gateway-answers")
-    # a rollback does not move the names back, so it must leave what they lead to
+    # A rollback does not switch the records back, so it must not remove the gateway that they now point to.
     ctx.progress.created -= add_needed_ids(map_needs(ctx.progress.steps.values()), step.needs)
     return None
 
 
 def _list_served_endpoints(ctx: RunContext, cluster: str) -> list[Endpoint]:
-    """The exposed endpoints of installed releases that the last deployment had too."""
-    former = {endpoint for node in select_releases(ctx.proposal.former_steps) for endpoint in node.endpoints}
+    """Return the cluster's exposed endpoints that are installed and were also part of the previous deployment."""
+    previous = {endpoint for node in select_releases(ctx.proposal.former_steps) for endpoint in node.endpoints}
     installed = [node for node, decision in pair_releases(ctx.plan.steps, ctx.decisions) if decision.records]
-    endpoints = [endpoint for node in installed for endpoint in node.endpoints if endpoint in former]
+    endpoints = [endpoint for node in installed for endpoint in node.endpoints if endpoint in previous]
     return [endpoint for endpoint in exposed_endpoints(endpoints) if endpoint.cluster == cluster]
 
 
 async def _wait_for_caches(ctx: RunContext, step: DnsStep) -> Result:
-    """Wait until the former records have expired in the resolvers of clients and of other members."""
+    """Wait for the previous records to expire from the DNS caches of clients and other members."""
     if ctx.access(step).simulation is None:
-        ctx.report_wait(step, f"resolvers to forget the former gateway (dns.ttl: {ctx.network.dns.ttl} seconds)")
+        ctx.report_wait(step, f"the previous DNS records to expire (dns.ttl: {ctx.network.dns.ttl} seconds)")
         await ctx.cancel.pause(ctx.network.dns.ttl)
     return _STOPPED if ctx.cancel.stopping.is_set() else Result("ok")

@@ -1,10 +1,10 @@
-"""Annotations on a gateway's Service, from which external-dns creates DNS records, and checks of external-dns itself.
+"""Manage the external-dns annotations on a gateway's Service, and check external-dns itself.
 
-The annotation holds one value that several networks and users may share. It is therefore read and written as a whole,
-and the change is repeated if another client changed the Service meanwhile. On a Service of a Helm release, the entry of
-bevel-tui in ``managedFields`` is removed afterwards. Otherwise Helm's server-side apply would always report a conflict.
+The annotation is a single value that several networks and users may share, so it is updated with a read-modify-write
+that is retried on conflicts. If the Service belongs to a Helm release, bevel-tui then removes its own entry from
+``managedFields``, because Helm's server-side apply would otherwise always report a conflict.
 
-The checks read the cluster's external-dns Deployments, their permissions and their logs.
+The checks inspect the cluster's external-dns Deployments, their permissions and their logs.
 """
 
 from __future__ import annotations
@@ -30,22 +30,22 @@ from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, MutableObject, Pod
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
-#: maximum number of attempts if other clients change the Service too
-_TRIES = 5
-#: number of lines that are searched for the controller's error; a round logs one line for each record
+#: The maximum number of attempts when other clients change the Service concurrently.
+_MAX_ATTEMPTS = 5
+#: How many log lines to search for the controller's error. Each reconciliation logs one line per record.
 _LOG_LINES = 200
 _HELM = "meta.helm.sh/release-name"
 
 
 def names_of(step: DnsStep) -> tuple[str, ...]:
-    """Return the names for a domain's Service: the wildcard, and hosts outside the domain."""
+    """Return the hostnames to put on the gateway's Service: the domain's wildcard and any hosts outside the domain."""
     return list_names(step.domain, step.hosts)
 
 
 async def announce(access: ConnectedCluster, step: DnsStep, ref: ObjectRef, targets: tuple[str, ...] = ()) -> bool:
-    """Add the domain's names to the Service. Return whether the Service was changed. Raises ApiError.
+    """Add the domain's hostnames to the Service, and return whether the Service changed. Raises ApiError.
 
-    `targets` are the addresses for the records, if the Service has none of its own.
+    `targets` are the addresses to publish if the Service has none of its own.
     """
 
     def with_ours(known: tuple[str, ...]) -> Iterable[str]:
@@ -56,7 +56,7 @@ async def announce(access: ConnectedCluster, step: DnsStep, ref: ObjectRef, targ
 
 
 async def unannounce(access: ConnectedCluster, step: DnsStep, ref: ObjectRef) -> bool:
-    """Remove the domain's names from the Service, so that external-dns deletes their records. Raises ApiError."""
+    """Remove the domain's hostnames from the Service so that external-dns deletes their records. Raises ApiError."""
     ours = set(names_of(step))
 
     def without_ours(known: tuple[str, ...]) -> Iterable[str]:
@@ -73,8 +73,8 @@ async def _change_names(
     own: bool,
     targets: tuple[str, ...] = (),
 ) -> bool:
-    """Replace the names in each annotation with the result of `names`. False if nothing changes or no Service exists."""
-    for tries_left in reversed(range(_TRIES)):
+    """Rewrite the hostnames in each annotation with `names`. Return False if nothing changes or there is no Service."""
+    for tries_left in reversed(range(_MAX_ATTEMPTS)):
         service = await access.client.get(ref)
         if service is None or not _write_annotations(service, names, targets):
             return False
@@ -93,7 +93,7 @@ async def _change_names(
 def _write_annotations(
     service: MutableObject, names: Callable[[tuple[str, ...]], Iterable[str]], targets: tuple[str, ...]
 ) -> bool:
-    """Change the annotations in place. Return False if they are as wanted already."""
+    """Update the annotations in place. Return False if they are already up to date."""
     wanted = {annotation: tuple(names(announced(service, annotation))) for annotation in ANNOTATIONS}
     if targets:
         wanted |= dict.fromkeys(TARGETS, targets)
@@ -109,7 +109,7 @@ def _write_annotations(
 
 
 async def _release_field(access: ConnectedCluster, service: KubeService) -> None:
-    """Remove bevel-tui from the managers of the annotation, so that Helm owns it. The Service itself does not change."""
+    """Remove bevel-tui from the annotation's field managers so that Helm can own it. Only `managedFields` changes."""
     entries = service.meta.parts("managedFields")
     others = [entry.json for entry in entries if not _has_updated_names(entry)]
     if _HELM not in service.annotations or not others or len(others) == len(entries):
@@ -117,7 +117,7 @@ async def _release_field(access: ConnectedCluster, service: KubeService) -> None
     try:
         await access.client.replace({**service, "metadata": {**service.meta, "managedFields": others}})
     except ApiError as error:
-        if error.status != 409:  # if another client was faster, Helm may report the conflict
+        if error.status != 409:  # another client got there first; at worst, Helm reports a conflict
             raise
 
 
@@ -127,7 +127,7 @@ def _has_updated_names(entry: JsonView) -> bool:
 
 
 async def _list_controllers(access: ConnectedCluster) -> tuple[ExternalDnsController, ...] | None:
-    """None if the user may not list Deployments. Raises ApiError."""
+    """Return the external-dns controllers, or None if the user is not allowed to list Deployments. Raises ApiError."""
     try:
         return external_dns.find_controllers(await access.client.list("apps/v1", "Deployment"))
     except ApiError as error:
@@ -137,7 +137,7 @@ async def _list_controllers(access: ConnectedCluster) -> tuple[ExternalDnsContro
 
 
 def _is_simulated(access: ConnectedCluster) -> bool:
-    """Whether the sandbox itself acts as external-dns, while the cluster has no controller."""
+    """Return whether the sandbox stands in for external-dns when the cluster has no controller."""
     return access.simulation is not None and access.simulation.external_dns
 
 
@@ -148,9 +148,9 @@ async def check_external_dns(
     resolver: Resolver,
     owners: MutableMapping[str, tuple[str, str]],
 ) -> CheckResult:
-    """Return the result of the check `external-dns` for a cluster.
+    """Run the `external-dns` check for a cluster.
 
-    `owners` maps known owner ids to cluster and domain. The id of this cluster's controller is added to it.
+    `owners` maps the owner IDs seen so far to their cluster and domain. This cluster's owner ID is added to it.
     """
     report = partial(CheckResult, id=CHECK, category="dns", cluster=access.name, target=domain)
     controllers = await _list_controllers(access)
@@ -175,7 +175,7 @@ async def check_external_dns(
         is_private=is_private_zone,
         answered=lookup.outcome not in {"no-authority", "timeout"},
         context=access.context,
-        zone=lookup.zone.name if "." in (lookup.zone.name or "") else None,  # not a top-level domain
+        zone=lookup.zone.name if "." in (lookup.zone.name or "") else None,  # ignore top-level domains
     )
     controller = external_dns.choose_controller(controllers, domain, name, metadata, is_private=is_private_zone)
     if controller:
@@ -183,7 +183,7 @@ async def check_external_dns(
         facts = replace(
             facts,
             registry={entry: await resolver.texts(entry, lookup) for entry in controller.registry_names(f"*.{domain}")},
-            may_list=await _may_list(access, controller),
+            may_list=await _can_list_services(access, controller),
             annotated=announced(service, *controller.annotations),
             others={
                 owner: cluster
@@ -212,14 +212,17 @@ def _is_private_zone(lookup: Lookup, gateway_addresses: tuple[str, ...]) -> bool
 
 
 def _has_current_record(lookup: Lookup, gateway_addresses: tuple[str, ...]) -> bool:
-    """The addresses behind a load balancer's host name change, so any record counts there."""
+    """Return whether DNS points to the gateway.
+
+    If the load balancer has a hostname, any record counts, because the addresses behind that hostname change.
+    """
     if not lookup.addresses:
         return False
     return not all(map(is_ip, gateway_addresses)) or leads_there(lookup.addresses, (), gateway_addresses, ())
 
 
 async def _read_error(access: ConnectedCluster, controller: ExternalDnsController) -> str:
-    """Return the current error of a controller's newest pod. Empty if it has none, or if the user may not read its log."""
+    """Return the current error in the log of the controller's newest pod, or "" if there is none or it cannot be read."""
     with suppress(ApiError):
         pods = await access.client.list("v1", "Pod", controller.namespace, labels=controller.selector)
         if pods:
@@ -230,7 +233,7 @@ async def _read_error(access: ConnectedCluster, controller: ExternalDnsControlle
 
 
 async def _find_missing_secret(access: ConnectedCluster, controller: ExternalDnsController) -> str:
-    """Return the name of a controller's Secret that does not exist. Empty if all exist, or if the user may not read them."""
+    """Return the name of a missing Secret that the controller needs, or "" if all exist or they cannot be read."""
     with suppress(ApiError):
         for name in controller.secrets:
             if await access.client.get(ObjectRef("v1", "Secret", name, controller.namespace)) is None:
@@ -239,9 +242,10 @@ async def _find_missing_secret(access: ConnectedCluster, controller: ExternalDns
 
 
 async def find_obstacle(access: ConnectedCluster, domain: str, ref: ObjectRef | None = None) -> str | None:
-    """Return why no external-dns of the cluster will remove the domain's records, or None. `ref` is the Service with the names.
+    """Return the reason why external-dns will not remove the domain's records, or None if it will.
 
-    If the user may not list Deployments, the function assumes that external-dns works. Raises ApiError.
+    `ref` is the annotated Service. If the user is not allowed to list Deployments, external-dns is assumed to work.
+    Raises ApiError.
     """
     controllers = await _list_controllers(access)
     if controllers is None:
@@ -254,8 +258,8 @@ async def find_obstacle(access: ConnectedCluster, domain: str, ref: ObjectRef | 
     return external_dns.reason_to_keep(controller, domain)
 
 
-async def _may_list(access: ConnectedCluster, controller: ExternalDnsController) -> bool | None:
-    """Whether a controller's account may list Services. None if the user may not create a SubjectAccessReview."""
+async def _can_list_services(access: ConnectedCluster, controller: ExternalDnsController) -> bool | None:
+    """Return whether the controller's ServiceAccount can list Services, or None if the SubjectAccessReview fails."""
     review = {
         "apiVersion": "authorization.k8s.io/v1",
         "kind": "SubjectAccessReview",
@@ -270,7 +274,7 @@ async def _may_list(access: ConnectedCluster, controller: ExternalDnsController)
         },
     }
     try:
-        answer = await access.client.create(review)
+        response = await access.client.create(review)
     except ApiError:
         return None
-    return KubeObject(answer).status.flag("allowed")
+    return KubeObject(response).status.flag("allowed")

@@ -1,7 +1,7 @@
-"""Get a node for a cluster that has none, such as a new GKE Autopilot cluster, while its gateway waits for an address.
+"""Trigger a scale-up in a cluster with no nodes, such as a new GKE Autopilot cluster, so the gateway gets an address.
 
-GKE creates no load balancer without nodes, and autoscalers add no node for a DaemonSet such as HAProxy Ingress. Any
-other pending pod makes them add one, so an idle Job runs until the address exists.
+GKE does not create a load balancer without nodes, and autoscalers do not add a node for a DaemonSet such as HAProxy
+Ingress. Any other pending pod does trigger a scale-up, so an idle Job is kept running until the address is assigned.
 """
 
 from __future__ import annotations
@@ -23,28 +23,28 @@ from bevel_tui.tasks import run_tasks
 
 NO_NODES = "cluster-without-nodes"
 _ROLE = "first-node"
-#: a gateway that has its address by then costs no further request
+#: If the gateway gets its address within this time, no extra request is sent.
 _DELAY_SECONDS = 3.0
-#: the Job ends by itself if this process is killed
+#: Makes the Job finish on its own if this process is killed.
 _IDLE_SECONDS = 600
 
 
 async def wait_for_address(ctx: RunContext, step: AddressStep) -> Result:
-    """Perform the address step, and meanwhile request a node if the cluster has none. Raises ApiError."""
+    """Run the address step, requesting a node in the meantime if the cluster has none. Raises ApiError."""
     async with run_tasks(_request_node(ctx, step)):
         return await gateway_step.perform(ctx, step)
 
 
 async def _request_node(ctx: RunContext, step: AddressStep) -> None:
-    """Keep a pod in a cluster without nodes until cancelled."""
-    if not step.needs:  # the namespace of an existing gateway is not ours
+    """If the cluster has no nodes, keep an idle Job in it until this task is cancelled."""
+    if not step.needs:  # an existing gateway's namespace belongs to someone else
         return
     await asyncio.sleep(_DELAY_SECONDS)
     access = ctx.access(step)
     try:
         if await access.client.list("v1", "Node"):
             return
-    except ApiError:  # a deployment does not need the right to list nodes
+    except ApiError:  # deploying does not require permission to list nodes
         return
     from bevel_tui.clusters import jobs
 
@@ -54,13 +54,15 @@ async def _request_node(ctx: RunContext, step: AddressStep) -> None:
         async with jobs.start_job(access, job):
             ctx.warn(
                 step,
-                f"{situation} A temporary pod asks its autoscaler for one. Without an autoscaler, add a node.",
+                f"{situation} Started a temporary pod to trigger a scale-up. If there is no autoscaler, add a node.",
                 code=NO_NODES,
             )
             await asyncio.Future()
     except jobs.JobFailed as failure:
         ctx.warn(
-            step, f"{situation} Add a node, because the request for one failed: {failure.problem.cause}.", code=NO_NODES
+            step,
+            f"{situation} Could not trigger the autoscaler: {failure.problem.cause}. Add a node manually.",
+            code=NO_NODES,
         )
 
 

@@ -1,4 +1,4 @@
-"""Gateway step: waits until a gateway's Service has an address and opens the ports of the plan."""
+"""The gateway step, which waits until a gateway's Service has an address and exposes the planned ports."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
-#: seconds until a port that is missing on a Service with an address counts as an error
+#: Seconds to wait for missing ports after the Service has an address.
 PORT_PATIENCE = 30.0
 
 
 async def perform(ctx: RunContext, step: AddressStep) -> Result:
-    """Read the Service once, and watch it if it is not ready. Raises ApiError."""
+    """Wait until the gateway's Service is ready, watching it only if it is not ready already. Raises ApiError."""
     client = ctx.access(step).client
-    if step.node_ports:  # the gateway's pods decide which machines respond
+    if step.node_ports:  # which machines respond depends on where the gateway's pods run
         needs = ctx.progress.needs.get(step.id, ())
         await ctx.cancel.unless_stopped(ctx.progress.wait_for_end(needs))
         unfinished = ctx.progress.find_unfinished(needs)
@@ -37,15 +37,15 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
         await _record_addresses(ctx, step, service)
         return Result("unchanged")
     if step.node_ports and step.managed and service and service.type != "NodePort":
-        remedy = "Undo the manual change of the Service. `bevel-tui diagnose` prints the command."
-        return Result.failed(f"{step.title} has the type {service.type} instead of NodePort.", remedy)
+        remedy = "Undo the manual change to the Service. `bevel-tui diagnose` prints the command."
+        return Result.failed(f"{step.title} is of type {service.type} instead of NodePort.", remedy)
     object_cache = ctx.tools.watcher.object_cache(step.cluster, client, step.service.namespace)
     kind = step.service.kind
     await object_cache.follow((kind, "Event"))
     reported = ""
     seconds_left = PORT_PATIENCE
     while not ctx.cancel.stopping.is_set():
-        # the step starts before the gateway's pods are ready, so it must also end with a gateway that fails
+        # This step starts before the gateway's pods are ready, so it has to stop if the gateway fails.
         failed_needs = [need for need in ctx.progress.find_unfinished(step.needs) if need in ctx.progress.results]
         if failed_needs:
             return skip_for(failed_needs[0])
@@ -76,7 +76,10 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
 
 
 async def assign_local_address(access: ConnectedCluster, service: Object) -> None:
-    """A local cluster has no load balancer. kube-proxy forwards what arrives for an address in the status, so the node's is enough."""
+    """Give a LoadBalancer Service in a local cluster the address of the cluster's node.
+
+    Local clusters have no load balancer, but kube-proxy forwards traffic for any address in the Service's status.
+    """
     local = find_by_context(access.context)
     if local is None or KubeService(service).type != "LoadBalancer":
         return
@@ -86,13 +89,13 @@ async def assign_local_address(access: ConnectedCluster, service: Object) -> Non
             {**service, "status": {"loadBalancer": {"ingress": [{"ip": address}]}}}, subresource="status"
         )
     except ApiError as error:
-        if error.status != 409:  # the watch brings the newer Service
+        if error.status != 409:  # the watch will deliver the updated Service
             raise
 
 
 def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> str:
     if step.service.kind == "Gateway":
-        return "Ask the Gateway's owner for a listener on each of these ports (docs/reference/gateways.md)."
+        return "Ask the Gateway's owner to add a listener for each of these ports (docs/reference/gateways.md)."
     additions = [
         {"op": "add", "path": "/spec/ports/-", "value": {"name": f"tcp-{port}", "port": port}} for port in missing
     ]
@@ -122,7 +125,7 @@ def _describe_wait(step: AddressStep, service: KubeService, missing: tuple[int, 
 
 async def _record_addresses(ctx: RunContext, step: AddressStep, service: KubeService) -> None:
     addresses = ctx.progress.gateway_addresses[step.id] = balancer_addresses(service)
-    # the rules of presets do not see the annotations of an existing gateway
+    # Preset validation cannot see an existing gateway's annotations, so check them here.
     text = describe_ended_tls(service.annotations)
     if text:
         ctx.warn(step, f"{step.title}: {text}")
@@ -137,12 +140,15 @@ async def _read_machines(access: ConnectedCluster, step: AddressStep, service: K
     try:
         nodes = await access.client.list("v1", "Node")
         pods = await access.client.list("v1", "Pod", step.service.namespace)
-    except ApiError:  # the names are only a convenience
+    except ApiError:  # the machine names are only informational
         return []
     return list_machines(step, service, nodes, pods)
 
 
 def is_gateway_new(ctx: RunContext, step: Step) -> bool:
-    """Whether a step gives the address or the names of a gateway that this run has installed. They are new without a wait."""
+    """Return whether `step` provides the address or hostnames of a gateway that this run installed.
+
+    Such an address or hostname is new even if the step did not have to wait for it.
+    """
     address_step = ctx.progress.steps.get(step.address_step) if isinstance(step, DnsStep) else step
     return isinstance(address_step, AddressStep) and not ctx.progress.created.isdisjoint(address_step.needs)

@@ -1,8 +1,9 @@
-"""Check that pods of a cluster resolve host names before a release's pods start (`StepNeed` ``resolved``).
+"""Wait until hostnames resolve inside a cluster before starting a release's pods (the ``resolved`` `StepNeed`).
 
-A DNS record that this machine finds may still be unknown in a cluster: its resolvers cache the negative answer, or
-forward the domain to other servers. Besu and GoQuorum resolve their peers only once, at the start, and would never find
-them. One probe pod per cluster queries all names that the cluster's releases wait for.
+A DNS record that resolves on this machine may not resolve in a cluster yet, because the cluster's resolvers have cached
+a negative response or forward the domain to other servers. Besu and GoQuorum resolve their peers only once, at startup,
+so they would never find them. One probe pod per cluster looks up all hostnames that the cluster's releases are waiting
+for.
 """
 
 from __future__ import annotations
@@ -20,33 +21,36 @@ from bevel_tui.records.text.shell import kubectl
 if TYPE_CHECKING:
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 
-#: seconds for which a cluster's resolvers may cache a negative answer
+#: How long, in seconds, a cluster's resolvers may cache a negative response.
 PATIENCE = 300.0
-#: seconds between two queries
+#: Seconds between queries.
 AGAIN = 2.0
 
 
 def has_address_names(ctx: RunContext, step: DnsStep) -> bool:
-    """Whether the names of a domain contain the gateway's address, and the preset does not say that no run waits for names."""
+    """Return whether the domain's hostnames embed the gateway's address and the preset's DNS mode is not ``skip``."""
     cluster = ctx.network.cluster(step.cluster)
     return ctx.network.has_address_names(cluster) and (cluster.dns or ctx.network.dns.mode) != "skip"
 
 
 def _is_optional(ctx: RunContext, step: Step | None) -> bool:
-    """Whether the run continues although names do not resolve. Those that contain an address resolve without records."""
+    """Return whether the run may continue if the step's hostnames do not resolve.
+
+    Hostnames with an embedded address are never optional, because they resolve without any records.
+    """
     return isinstance(step, DnsStep) and step.mode == "skip" and not has_address_names(ctx, step)
 
 
 async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
-    """Wait until pods resolve every name that `step` needs. Return False if the run stops.
+    """Wait until pods can resolve every hostname that `step` needs. Return False if the run is stopped.
 
-    Returns True at once if no probe pod may run. Raises BevelError(STEP_FAILED) after `PATIENCE` seconds, and
-    ApiError.
+    Return True immediately if a probe pod cannot be started. Raises BevelError(STEP_FAILED) after `PATIENCE` seconds,
+    or ApiError.
     """
     needed_names = {name for need in step.waits if need.until == "resolved" for name in need.names}
     optional = any(_is_optional(ctx, ctx.progress.steps.get(need.step)) for need in step.waits)
     if needed_names <= ctx.resolved_names[step.cluster]:
-        return True  # without waiting for queries on behalf of other releases
+        return True  # no need to queue behind other releases' queries
     loop = asyncio.get_running_loop()
     deadline = loop.time() + (0.0 if optional else PATIENCE)
     async with ctx.query_locks[step.cluster]:
@@ -66,11 +70,11 @@ async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
 
 
 async def query_early(ctx: RunContext, cluster: str) -> None:
-    """Query the names as soon as they lead to the gateway, while the releases still wait for other steps.
+    """Look up the hostnames as soon as they point to the gateway, while the releases are still waiting for other steps.
 
-    If no pod can run the query yet, or names are still unknown, `wait_for_names` queries them again.
+    If no pod can run the query yet, or some hostnames do not resolve, `wait_for_names` tries again later.
     """
-    decided = pair_releases(_waiting_releases(ctx, cluster), ctx.decisions)
+    decided = pair_releases(_list_waiting_releases(ctx, cluster), ctx.decisions)
     step = next((step for step, decision in decided if decision.action != "none"), None)
     if step is None or not await ctx.evaluate(lambda now: now.running.namespace(cluster, step.namespace).manifest):
         return
@@ -79,8 +83,10 @@ async def query_early(ctx: RunContext, cluster: str) -> None:
 
 
 async def _query_names(ctx: RunContext, step: ReleaseStep) -> PodReport:
-    """Query all names that releases of the cluster wait for, in the namespace of `step`, and note those that resolve."""
-    names = {name for release in _waiting_releases(ctx, step.cluster) for need in release.waits for name in need.names}
+    """Look up all hostnames that the cluster's releases need, from the step's namespace, and record which resolve."""
+    names = {
+        name for release in _list_waiting_releases(ctx, step.cluster) for need in release.waits for name in need.names
+    }
     report = await ctx.tools.reach.resolve_inside(ctx.access(step), str(step.namespace), sorted(names))
     if report.probe_log is not None:
         ctx.resolved_names[report.cluster] |= {name for name, addresses in report.probe_log.names.items() if addresses}
@@ -88,10 +94,13 @@ async def _query_names(ctx: RunContext, step: ReleaseStep) -> PodReport:
 
 
 async def _try_query(ctx: RunContext, step: ReleaseStep) -> bool:
-    """Query the names, and return False if no pod can run the query."""
-    if step.cluster not in ctx.unqueried_clusters and (report := await _query_names(ctx, step)).probe_log is None:
+    """Look up the hostnames. Return False if no pod can run the query."""
+    if step.cluster in ctx.unqueried_clusters:
+        return False
+    report = await _query_names(ctx, step)
+    if report.probe_log is None:
         ctx.unqueried_clusters.add(step.cluster)
-        text = f"bevel-tui could not check whether pods in cluster {step.cluster} can resolve the names of their peers: {report.skipped}."
+        text = f"Could not check whether pods in cluster {step.cluster} can resolve their peers' hostnames: {report.skipped}."
         ctx.notify(step, text)
     return step.cluster not in ctx.unqueried_clusters
 
@@ -112,7 +121,7 @@ def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: 
     ctx.warn(step, f"{text} {remedy}")
 
 
-def _waiting_releases(ctx: RunContext, cluster: str) -> list[ReleaseStep]:
-    """The releases of a cluster that wait for names."""
+def _list_waiting_releases(ctx: RunContext, cluster: str) -> list[ReleaseStep]:
+    """Return the cluster's releases that wait for hostnames to resolve."""
     releases = (step for step in ctx.plan.steps if isinstance(step, ReleaseStep) and step.cluster == cluster)
     return [step for step in releases if any(need.until == "resolved" for need in step.waits)]

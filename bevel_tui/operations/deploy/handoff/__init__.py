@@ -1,1 +1,1 @@
-"""Bundles of public material, exchanged between operators without access to each other's clusters (docs/handoff.md)."""
+"""Bundles of public material for operators who have no access to each other's clusters (see docs/handoff.md)."""

@@ -1,7 +1,8 @@
-"""Creation of a bundle with the public material that other operators wait for. The clusters are only read.
+"""Export the public material that other operators are waiting for as a bundle, without changing the clusters.
 
-The material must be final. For example, the list of static nodes is complete only when the last node has added itself.
-A handoff is therefore ready when the releases that it needs are deployed and all their objects are ready.
+Only final material is exported. For example, the list of static nodes is not complete until the last node has added
+itself. A handoff therefore counts as ready only when the releases that it depends on are deployed and all their objects
+are ready.
 """
 
 from __future__ import annotations
@@ -55,11 +56,13 @@ async def make_bundle(
     past: Past | None = None,
     parts: Backends | None = None,
 ) -> Bundle:
-    """Return a sealed bundle with all material that is ready for these organizations.
+    """Return a sealed bundle with all material that is ready for the organizations in `receivers`.
 
-    `agreed` is the id of the plan that both operators should have. `past` is the recorded state of the network, for
-    organizations that joined it later. Raises BevelError: USAGE for wrong names, HANDOFF_EMPTY if nothing is ready,
-    STEP_FAILED for private data, and errors of clusters.
+    `agreed` is the ID of the plan that both operators should have. `past` is the network's recorded state, which
+    organizations that join later need.
+
+    Raises BevelError with USAGE for invalid organization names, HANDOFF_EMPTY if nothing is ready, STEP_FAILED if the
+    material contains private data, or the code of a cluster error.
     """
     receiver_names = _check_receivers(network, receivers)
     needed_material = _find_needed_material(network, plan, receiver_names)
@@ -95,7 +98,11 @@ async def make_bundle(
 
 @dataclass(frozen=True, slots=True)
 class _NeededMaterial:
-    """What the receivers need: exported handoffs with the own steps before them, other own steps, and gateway addresses."""
+    """The material that the receivers need.
+
+    This consists of the exported handoffs with the local steps they depend on, any other local steps that the receivers
+    wait for, and gateway addresses.
+    """
 
     exports: tuple[tuple[HandoffStep, tuple[Step, ...]], ...]
     due: Mapping[str, Step]
@@ -103,7 +110,7 @@ class _NeededMaterial:
 
     @property
     def clusters(self) -> set[str]:
-        """The clusters that must be read."""
+        """The names of the clusters that hold the material."""
         names = {str(fact.cluster) for fact in self.facts}
         for step, needs in self.exports:
             names.update(acting_in(step), (need.cluster for need in needs))
@@ -119,12 +126,12 @@ def _find_needed_material(network: Network, plan: Plan, receiver_names: set[str]
     by_id = {step.id: step for step in plan.steps}
     exports = tuple(_list_exports(by_id, receiver_names))
     due = {name: by_id[name] for name, waiting in owed_steps(plan.steps).items() if any(map(is_for_receivers, waiting))}
-    homes = list_own_clusters(network)
-    facts = tuple(facts_of((step for step in plan.steps if not step.managed and is_for_receivers(step)), homes))
+    own_clusters = list_own_clusters(network)
+    facts = tuple(facts_of((step for step in plan.steps if not step.managed and is_for_receivers(step)), own_clusters))
     if not exports and not due and not facts:
         raise BevelError(
             Code.USAGE,
-            f"{', '.join(sorted(receiver_names))} needs nothing from you.",
+            f"{', '.join(sorted(receiver_names))} needs no material from you.",
             remedy="`bevel-tui plan --as ORG` shows what material each organization is waiting for.",
         )
     return _NeededMaterial(exports, due, facts)
@@ -138,7 +145,7 @@ def _list_exports(steps: Mapping[str, Step], receivers: set[str]) -> Iterator[tu
 
 @dataclass(slots=True)
 class _ReadyMaterial:
-    """Material that is ready, and the names of the missing parts."""
+    """The material that is ready for export, and the names of the items that are still pending."""
 
     items: list[Item] = field(default_factory=list)
     done: list[str] = field(default_factory=list)
@@ -147,15 +154,19 @@ class _ReadyMaterial:
 
 
 def _recorded_state_for(past: Past | None, receivers: set[str]) -> dict[str, str]:
-    """Return the recorded state for the receivers. Founders have the same state, until a channel gets new members."""
+    """Return the recorded state to include in the bundle.
+
+    It is empty if the receivers are all founders and already have the same state, which holds until a channel gains
+    members or the platform settings change.
+    """
     if past is None:
         return {}
     founders = {organization.name for organization in past.founding.organizations}
     history = platform(past.founding.platform.type).history()
     grew = history is not None and history.grew(past)
-    # how far this operator's deployment has come says nothing about the receivers' clusters
+    # This operator's deployment progress does not apply to the receivers' clusters.
     shared = {key: text for key, text in to_data(past).items() if key not in (STAGE_KEY, COMPLETED_KEY)}
-    shared["running.yaml"] = dump_record(past.deployed)  # a new member gets the running version, not the founding one
+    shared["running.yaml"] = dump_record(past.deployed)  # new members need the current version, not the founding one
     has_other_settings = past.deployed.platform.model_dump() != past.founding.platform.model_dump()
     return shared if grew or has_other_settings or not receivers <= founders else {}
 
@@ -168,7 +179,7 @@ def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
         raise BevelError(
             Code.USAGE,
             f"Network {network.name} has no organization {', '.join(sorted(unknown))}.",
-            remedy=f"Name one of: {', '.join(organizations)}.",
+            remedy=f"Choose one of: {', '.join(organizations)}.",
         )
     own_organizations = sorted(name for name in receiver_names if organizations[name].managed)
     if own_organizations:
@@ -192,24 +203,27 @@ def _is_ready(running: Running, name: str, step: ReleaseStep | NamespaceStep | S
 
 @dataclass(frozen=True, slots=True)
 class _BundleReader:
-    """Reads the state of this operator's clusters."""
+    """Reads the material for a bundle from this operator's clusters."""
 
     plan: Plan
     clusters: Mapping[str, ConnectedCluster]
     reach: Reachability
 
-    async def read_material(self, asked: _NeededMaterial) -> _ReadyMaterial:
-        """Return all material that is ready. Raises ApiError, and BevelError for private data."""
+    async def read_material(self, needed: _NeededMaterial) -> _ReadyMaterial:
+        """Return all material that is ready. Raises ApiError, or BevelError if the material contains private data."""
         material = _ReadyMaterial()
-        for step, needs in asked.exports:
-            item = await self.item(step, needs)
+        for step, needs in needed.exports:
+            item = await self._read_item(step, needs)
             if item is not None:
                 material.items.append(item)
             else:
                 material.pending.append(step.id)
-        for name, due in asked.due.items():
-            (material.done if await self.done(due) else material.pending).append(name)
-        for fact in asked.facts:
+        for name, due in needed.due.items():
+            if await self._is_done(due):
+                material.done.append(name)
+            else:
+                material.pending.append(name)
+        for fact in needed.facts:
             name = str(fact.cluster)
             try:
                 material.addresses[name] = await find_address(fact, name, self.clusters[name].client, self.plan)
@@ -217,16 +231,19 @@ class _BundleReader:
                 material.pending.append(f"address of cluster {name}")
         return material
 
-    async def item(self, step: HandoffStep, needs: Iterable[Step]) -> Item | None:
-        """Return the content of a handoff; None until the steps that it needs are done. Raises BevelError, ApiError."""
+    async def _read_item(self, step: HandoffStep, needs: Iterable[Step]) -> Item | None:
+        """Return a handoff's content, or None if its dependencies are not done yet. Raises BevelError or ApiError."""
         for need in needs:
-            if not await self.done(need):
+            if not await self._is_done(need):
                 return None
         source = await source_object(self.clusters[step.cluster], step)
         return None if source is None else item_of(step, source, declared_private(self.plan.steps, step))
 
-    async def done(self, step: Step) -> bool:
-        """Whether an own step is done, so that other operators can rely on it. Raises BevelError, ApiError."""
+    async def _is_done(self, step: Step) -> bool:
+        """Return whether a local step is done, so that other operators can rely on it.
+
+        Raises BevelError or ApiError.
+        """
         client = self.clusters[step.cluster].client
         match step:
             case ReleaseStep() | NamespaceStep() | SecretStep() | KeysStep():

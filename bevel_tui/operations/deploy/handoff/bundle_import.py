@@ -1,7 +1,7 @@
-"""Import of a bundle. Every part of it must be material that this operator's plan waits for; otherwise it is refused.
+"""Import a bundle, refusing it if it contains anything that this operator's plan is not waiting for.
 
-The plan is the allow-list: each `HandoffStep` defines the object, data keys, members and fields. Each item passes the
-same filter as a handoff between own clusters, and must come out unchanged.
+The plan acts as an allowlist: each `HandoffStep` specifies the object, data keys, members and fields. Every item goes
+through the same filter as a handoff between the operator's own clusters, and must come out unchanged.
 """
 
 from __future__ import annotations
@@ -29,7 +29,10 @@ from bevel_tui.tasks import gather_all
 
 @dataclass(frozen=True, slots=True)
 class Taken:
-    """Result of an import. `stored` are the clusters that now hold the bundle, `changed` those that lacked it before."""
+    """The result of an import.
+
+    `stored` lists the clusters that now hold the bundle, and `changed` lists those that did not have it before.
+    """
 
     stored: tuple[str, ...]
     changed: tuple[str, ...]
@@ -38,16 +41,16 @@ class Taken:
 
 @dataclass(frozen=True, slots=True)
 class BundleFit:
-    """A bundle that matches this operator's plan. `clusters` need it."""
+    """The result of checking a bundle against this operator's plan. `clusters` lists the clusters that need it."""
 
     clusters: tuple[str, ...]
     notes: tuple[str, ...] = ()
 
 
 def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str | None = None) -> BundleFit:
-    """Check a bundle against the plan. `agreed` is the id of the plan that both operators should have.
+    """Check a bundle against the plan. `agreed` is the ID of the plan that both operators should have.
 
-    Raises BevelError(HANDOFF_REFUSED) with all reasons.
+    Raises BevelError(HANDOFF_REFUSED), listing every reason for the refusal.
     """
     check_bundle(bundle)
     reasons = list(_check_addressing(network, bundle))
@@ -69,7 +72,7 @@ def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str
 
 
 def _check_addressing(network: Network, bundle: Bundle) -> Iterator[str]:
-    """Yield the reasons why a bundle is not for this operator."""
+    """Yield the reasons why a bundle is not intended for this operator."""
     own_names = set(managed_organizations(network))
     if bundle.network != network.name:
         yield f"it belongs to network {bundle.network}, not to {network.name}"
@@ -86,7 +89,7 @@ def _check_addressing(network: Network, bundle: Bundle) -> Iterator[str]:
 
 
 def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
-    """Return the clusters that need the items, and add refusals to `reasons`. The next two checks work likewise."""
+    """Return the clusters that need the bundle's items, and append the reason for each refused item to `reasons`."""
     imports = {step.id: step for step in plan.steps if isinstance(step, HandoffStep) and step.crossing == "import"}
     clusters: set[str] = set()
     seen_handoffs: set[str] = set()
@@ -97,7 +100,7 @@ def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str
         elif item.handoff in seen_handoffs:
             reasons.append(f"{item.handoff}: the bundle contains it twice")
         elif owners_of(network, step).isdisjoint(bundle.senders):
-            reasons.append(f"{item.handoff}: {', '.join(bundle.senders)} is not its sender")
+            reasons.append(f"{item.handoff}: this material cannot come from {', '.join(bundle.senders)}")
         else:
             reason = explain_misfit(step, item, declared_private(plan.steps, step))
             if reason:
@@ -120,19 +123,26 @@ def _check_done_steps(network: Network, plan: Plan, bundle: Bundle, reasons: lis
 
 
 def _check_addresses(network: Network, plan: Plan, bundle: Bundle, reasons: list[str]) -> set[str]:
-    homes = {organization.cluster for organization in network.organizations if organization.name in bundle.senders}
-    steps_by_fact = facts_of((step for step in plan.steps if step.managed), homes)
+    sender_clusters = {
+        organization.cluster for organization in network.organizations if organization.name in bundle.senders
+    }
+    steps_by_fact = facts_of((step for step in plan.steps if step.managed), sender_clusters)
     clusters: set[str] = set()
     for cluster, address in bundle.addresses.items():
-        askers = {step.cluster for fact, steps in steps_by_fact.items() if fact.cluster == cluster for step in steps}
-        if not askers or not is_ipv4(address):
-            reasons.append(f"address of cluster {cluster}: your deployment does not need it, or it is not an address")
-        clusters |= askers
+        needing_clusters = {
+            step.cluster for fact, steps in steps_by_fact.items() if fact.cluster == cluster for step in steps
+        }
+        if not needing_clusters or not is_ipv4(address):
+            reasons.append(f"address of cluster {cluster}: your deployment does not need it, or it is not valid")
+        clusters |= needing_clusters
     return clusters
 
 
 def compare_genesis(network: Network, bundle: Bundle, received: received_bundles.ReceivedContent) -> list[Effect]:
-    """Return the import of each genesis that was imported before. Its digest is the fingerprint of the bundle's ledger."""
+    """Return an effect for each genesis in the bundle that would replace a previously imported one.
+
+    The digest of a genesis identifies its ledger, so a different digest means a different ledger.
+    """
     genesis_names = list_genesis_names(network)
     return [
         Effect(
@@ -156,10 +166,10 @@ async def store_bundle(
     agreed: str | None = None,
     parts: Backends | None = None,
 ) -> Taken:
-    """Check a bundle and store it in every own cluster that needs it. A run that waits for it continues.
+    """Validate a bundle and store it in each of this operator's clusters that needs it, unblocking any waiting run.
 
-    Takes no Lease, because the waiting run holds it. Raises BevelError. Unless the error comes from a cluster, nothing
-    was stored.
+    No Lease is acquired, because the waiting run holds it. Raises BevelError, in which case nothing has been stored
+    unless the error came from a cluster.
     """
     fit = check_against_plan(network, plan, bundle, agreed)
     options = options or RunOptions()

@@ -1,1 +1,1 @@
-"""Execution of the steps of a plan, with one module for each kind of step."""
+"""The code that executes a plan's steps, with one module for each kind of step."""

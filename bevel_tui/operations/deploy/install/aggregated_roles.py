@@ -1,8 +1,8 @@
-"""Aggregated ClusterRoles, which Kubernetes fills with the rules of other roles, and their conflicts with Helm.
+"""Work around conflicts between Helm and aggregated ClusterRoles, whose rules Kubernetes collects from other roles.
 
-Emissary's chart applies such a role with empty rules. The clusterrole-aggregation-controller then writes the sum of the
-rules with a forced server-side apply, and thus owns the field. Both problems below occur with Helm 4 and Kubernetes
-1.34.
+Emissary's chart applies such a role with empty rules. The clusterrole-aggregation-controller then writes the combined
+rules with a forced server-side apply, which makes it the field's owner. Both problems handled here occur with Helm 4
+and Kubernetes 1.34.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ _OWNER = "meta.helm.sh/release-name"
 
 
 async def release_rules(client: ClusterClient, step: ReleaseStep) -> None:
-    """Remove the controller's ownership of the rules before Helm applies again. Otherwise the apply has a conflict.
+    """Drop the controller's ownership of the rules, so that Helm's next apply does not conflict with it.
 
-    The effective rules stay the same, because the controller fills them again after Helm. Raises ApiError.
+    The effective rules do not change, because the controller fills them in again afterwards. Raises ApiError.
     """
     for role in await _find_aggregated_roles(client, step):
         entries = role.meta.parts("managedFields")
@@ -28,11 +28,10 @@ async def release_rules(client: ClusterClient, step: ReleaseStep) -> None:
 
 
 async def remove(client: ClusterClient, step: ReleaseStep) -> None:
-    """Delete the aggregated roles of a release before Helm uninstalls it.
+    """Delete a release's aggregated roles before Helm uninstalls it. Raises ApiError.
 
-    Helm deletes all roles at once. When one of them disappears, the controller applies the new sum, and thus recreates
-    an aggregated role that is already deleted. It then belongs to no release and blocks the next installation. Raises
-    ApiError.
+    Helm deletes all roles at once. Each deletion makes the controller reapply the combined rules, which can recreate an
+    aggregated role that was already deleted. That role would belong to no release and block the next installation.
     """
     for role in await _find_aggregated_roles(client, step):
         await client.delete(role.ref, uid=role.uid)

@@ -1,7 +1,7 @@
-"""Retries for a cluster whose API server stops responding during a step, for example because it restarts.
+"""Retry a step when a cluster's API server stops responding partway through, for example during a restart.
 
-The step waits until the cluster responds again. It then runs again from the current state of the cluster, because the
-result of the interrupted Helm operation or request is unknown.
+The step waits for the cluster to come back and then starts over from the cluster's current state, because the outcome
+of the interrupted Helm operation or request is unknown.
 """
 
 from __future__ import annotations
@@ -25,26 +25,26 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ObjectRef, Step
 
-#: seconds without a response after which a cluster counts as lost; the upgrade of a control plane takes minutes
+#: Seconds without a response before giving up on a cluster. A control plane upgrade can take several minutes.
 OUTAGE_TIMEOUT = 300.0
-#: maximum number of retries per step, in case the cluster responds to bevel-tui but never to Helm
+#: The maximum number of retries per step, in case the cluster responds to bevel-tui but never to Helm.
 TIMES = 5
-#: the same if the server itself answers, so that a webhook that stays broken is reported soon
-_TIMES_IF_ANSWERED = 3
-#: seconds between two checks whether the cluster responds; the pause grows by this value with each retry
+#: The lower limit that applies if the API server does respond, so that a broken webhook is reported quickly.
+_MAX_RETRIES_IF_RESPONDING = 3
+#: Seconds between checks of whether the cluster is back. The interval grows by this amount with each retry.
 PAUSE = 2.0
-#: timeout in seconds for one check
+#: The timeout for each of those checks, in seconds.
 _CHECK_TIMEOUT = 10.0
-#: client-go's messages about status 401, and about a plugin that cannot log in
-_REFUSED_LOGIN = re.compile(
+#: Matches client-go's messages for HTTP 401 and for a failed credential plugin.
+_REJECTED_LOGIN = re.compile(
     r"\bUnauthorized\b|asked for the client to provide credentials|must be logged in|getting credentials: exec"
 )
-#: `reason` of that error. Helm cannot repeat a request after its credential has expired, but the step can.
+#: The `ApiError.reason` for those failures. Helm cannot retry after its credentials expire, but the step can.
 _HELM_LOGIN = "HelmUnauthorized"
 
 
 class RunClusters(Protocol):
-    """The clusters of a run. `Run` and `RunContext` implement it."""
+    """Access to a run's clusters, as provided by both `Run` and `RunContext`."""
 
     @property
     def clusters(self) -> Mapping[str, ConnectedCluster]: ...
@@ -57,31 +57,34 @@ class RunClusters(Protocol):
 
 
 def _count_retries(error: ApiError | BevelError) -> int:
-    """Return how often a step may start again. It does if the cluster, or a part such as a webhook, has not responded."""
+    """Return how many times a step may be retried after `error`.
+
+    Steps are only retried if the cluster, or a component such as a webhook, did not respond, or Helm's login expired.
+    """
     if isinstance(error, BevelError):
         return TIMES if error.code == Code.CLUSTER_UNREACHABLE else 0
     if error.reason == _HELM_LOGIN:
-        return _TIMES_IF_ANSWERED
+        return _MAX_RETRIES_IF_RESPONDING
     if not error.is_transient:
         return 0
-    return _TIMES_IF_ANSWERED if error.status == 500 else TIMES
+    return _MAX_RETRIES_IF_RESPONDING if error.status == 500 else TIMES
 
 
 def check_response(outcome: HelmOutcome) -> HelmOutcome:
-    """Return the outcome of a Helm operation.
+    """Return the outcome of a Helm operation unchanged, unless it points to a connection problem.
 
-    Raises ApiError if the cluster did not respond, so that the result is unknown, or if it refused the login.
+    Raises ApiError if the cluster rejected the credentials, or if it did not respond and the result is unknown.
     """
-    if not outcome.ok and outcome.reason not in {"hook", "render"} and _REFUSED_LOGIN.search(outcome.error or ""):
+    if not outcome.ok and outcome.reason not in {"hook", "render"} and _REJECTED_LOGIN.search(outcome.error or ""):
         raise ApiError(401, _HELM_LOGIN, f"Helm: {outcome.error}")
     if outcome.reason == "silent":
-        answered = ApiError(500, "InternalError", f"Helm: {outcome.error}")
-        raise answered if answered.is_transient else ApiError(0, "Unreachable", answered.message)
+        server_error = ApiError(500, "InternalError", f"Helm: {outcome.error}")
+        raise server_error if server_error.is_transient else ApiError(0, "Unreachable", server_error.message)
     return outcome
 
 
 def explain_api_error(context: str, error: ApiError, remedy: str) -> Result:
-    """Return the result of a step that ends with this error. `remedy` applies unless the user must log in again."""
+    """Return the result for a step that failed with `error`. `remedy` is used unless the user has to log in again."""
     problem = "rejected the request" if error.status else "is not responding"
     if error.status == 401:
         problem = "rejected the credentials"
@@ -91,52 +94,54 @@ def explain_api_error(context: str, error: ApiError, remedy: str) -> Result:
 
 
 async def retry_after_outage(
-    where: RunClusters, step: Step, cancel: Cancellation, attempt: Callable[[bool], Awaitable[Result]]
+    run_clusters: RunClusters, step: Step, cancel: Cancellation, attempt: Callable[[bool], Awaitable[Result]]
 ) -> Result:
-    """Run `attempt`, and repeat it with the argument True when unresponsive clusters are available again.
+    """Call `attempt(False)`, and retry with `attempt(True)` whenever an unresponsive cluster comes back.
 
-    The step's timeout limits the total time. If a cluster does not return, raises the last error of `attempt`.
+    The step's timeout limits the total time. If a cluster does not come back, the last error is re-raised.
     """
-    times = 0
+    attempts = 0
     while True:
-        times += 1
+        attempts += 1
         try:
-            return await attempt(times > 1)
+            return await attempt(attempts > 1)
         except (ApiError, BevelError) as error:
-            if times > _count_retries(error) or cancel.stopping.is_set():
+            if attempts > _count_retries(error) or cancel.stopping.is_set():
                 raise
-            for cluster in (name for name in acting_in(step) if name in where.clusters):
-                if not await _wait_for_cluster(where, step, cluster, cancel, error, PAUSE * times):
+            for cluster in (name for name in acting_in(step) if name in run_clusters.clusters):
+                if not await _wait_for_cluster(run_clusters, step, cluster, cancel, error, PAUSE * attempts):
                     return Result("cancelled", "stopped while the cluster was not responding")
 
 
 async def _wait_for_cluster(
     run: RunClusters, step: Step, cluster: str, cancel: Cancellation, error: ApiError | BevelError, pause: float
 ) -> bool:
-    """Wait until a cluster responds. Return False if the run must stop or has lost its lease. Raises ApiError."""
+    """Wait until a cluster responds. Return False if the run is stopped or has lost its Lease. Raises ApiError."""
     loop = asyncio.get_running_loop()
-    began = loop.time()
+    started = loop.time()
     awaited = f"cluster {cluster} to respond: {error.message}"
     run.emit(StepWaiting(step=step.id, cluster=cluster, waiting_for=(awaited,)))
     while not await cancel.pause(pause):
         try:
             async with time_limit(_CHECK_TIMEOUT):
                 is_still_ours = await _is_still_ours(run, cluster)
-        except (TimeoutError, ApiError) as silence:
-            if isinstance(silence, ApiError) and not silence.is_transient:
+        except (TimeoutError, ApiError) as check_error:
+            if isinstance(check_error, ApiError) and not check_error.is_transient:
                 raise
-            if loop.time() - began > OUTAGE_TIMEOUT:
+            if loop.time() - started > OUTAGE_TIMEOUT:
                 raise error from None
             continue
         if is_still_ours:
-            text = f"Cluster {cluster} is responding again after {loop.time() - began:.0f} s. bevel-tui is checking step {step.id} again."
+            text = (
+                f"Cluster {cluster} is responding again after {loop.time() - started:.0f} s. Retrying step {step.id}."
+            )
             run.emit(Notice(level="warning", cluster=cluster, step=step.id, text=text))
         return is_still_ours
     return False
 
 
 async def _is_still_ours(run: RunClusters, cluster: str) -> bool:
-    """Whether no other run has taken over the cluster meanwhile. Raises ApiError if the cluster does not respond."""
+    """Return False if another run has taken over the cluster. Raises ApiError if the cluster does not respond."""
     lease = run.leases.get(cluster)
     if lease is not None:
         return await lease.ours()

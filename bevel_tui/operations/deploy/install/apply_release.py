@@ -1,4 +1,4 @@
-"""Run Helm for one release, and watch its hooks meanwhile."""
+"""Run Helm for one release while watching its hooks."""
 
 from __future__ import annotations
 
@@ -50,17 +50,17 @@ from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import run_tasks
 
-_UNRECORDED = "Helm finished the operation, but could not record it, because the connection to the cluster was lost"
+_UNRECORDED = "Helm finished the operation but could not record it because the connection to the cluster was lost"
 _RENDER = "Check that --charts refers to Bevel v1.3.0. Helm's message identifies the failing template."
 
 
 async def apply_release(
     ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, hook_timeout: int
 ) -> Result | None:
-    """Run Helm as `decision` says. Return None if it succeeds, else the result of the step.
+    """Run the Helm operation that `decision` calls for. Return None on success, or the step's result otherwise.
 
-    Helm runs a second time if it succeeds but cannot record that. `hook_timeout` is in seconds. Raises ApiError and
-    BevelError.
+    If Helm succeeds but fails to record the result, it is run a second time. `hook_timeout` is in seconds. Raises
+    ApiError or BevelError.
     """
     for _ in range(2):
         result = await _apply_once(ctx, step, decision, waiting, hook_timeout)
@@ -74,7 +74,7 @@ async def apply_release(
 async def _apply_once(
     ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, hook_timeout: int
 ) -> Result | Decision | None:
-    """Run Helm once. Return the decision for another attempt if Helm succeeds but cannot record that."""
+    """Run Helm once. If it succeeds but fails to record the result, return the decision for a second attempt."""
     repair = decision.repair
     located = decision.located
     if repair is None or repair.verb is None or located is None:
@@ -94,7 +94,7 @@ async def _apply_once(
     if not outcome.ok:
         if finding is None:
             check_response(outcome)
-        return _failure_result(ctx, step, outcome, finding)
+        return _describe_failure(ctx, step, outcome, finding)
     pending_records = await _find_pending_records(ctx, step, outcome.revision)
     if pending_records is not None:
         situation = find_situation(pending_records, digest=digest, network=operation.labels[NETWORK], now=time.time())
@@ -121,13 +121,13 @@ async def _apply_once(
 
 
 async def _expand_volumes(ctx: RunContext, step: ReleaseStep) -> None:
-    """Give the existing claims of a release their planned sizes. Raises ApiError."""
+    """Expand a release's existing claims to their planned sizes. Raises ApiError."""
     client = ctx.access(step).client
     claims = await read_planned_claims(client.get, step)
     await expand_claims(client, claims)
     for planned in claims:
         if planned.must_grow:
-            text = f"Claim {step.namespace}/{planned.ref.name} now requests {planned.size}. Its storage driver expands the volume."
+            text = f"Claim {step.namespace}/{planned.ref.name} now requests {planned.size}. The storage driver will expand the volume."
             ctx.notify(step, text)
 
 
@@ -135,31 +135,34 @@ def _report_repair(ctx: RunContext, step: ReleaseStep, repair: Repair, cause: st
     if repair.action == "adopt":
         ctx.warn(step, f"bevel-tui now manages release {step.namespace}/{step.release}: {cause}.")
     elif repair.action == "repair":
-        ctx.notify(step, f"Release {step.namespace}/{step.release} is repaired: {cause}.")
+        ctx.notify(step, f"Repairing release {step.namespace}/{step.release}: {cause}.")
 
 
 async def _prepare_operation(
     ctx: RunContext, step: ReleaseStep, decision: Decision, verb: Verb, digest: str
 ) -> HelmOperation:
-    """Write the chart's private copy, and fill in the values that only the cluster knows. Raises ApiError, BevelError."""
+    """Write a private copy of the chart and fill in the values read from the cluster. Raises ApiError or BevelError."""
     access = ctx.access(step)
     values = await fill_cluster_values(step.values, access.client, in_plan(ctx, step.cluster))
     values = await fill_object_values(values, access.client)
-    labels = await _record_labels(ctx, step, decision, digest)
+    labels = await _build_record_labels(ctx, step, decision, digest)
     if step.env_secret is not None and decision.form is None:
         labels[ENV_STAMP] = stamp_secret(await access.client.get(step.env_secret) or {})
         values = add_stamp(values, step.env_secret.name, labels[ENV_STAMP])
     folder = ctx.tools.folder / step.id.replace("/", "_")
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-    # A placeholder's manifests are made from the values, so they need the cluster's values. Secrets are never added.
+    # A placeholder chart's manifests are generated from the values, so pass in the cluster's values, but never secrets.
     step = await let_release_finish(access.client, replace(step, values=values))
     chart = await ctx.tools.charts.prepare(step, folder, ctx.handoffs.files_of(step.id))
     operation = describe_operation(verb, step, access)
     return replace(operation, chart=chart, values=ctx.tools.secrets.fill(step.values), labels=labels)
 
 
-async def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str) -> dict[str, str]:
-    """Return the labels for Helm's record. `destroy` leaves a gateway alone that another program installed."""
+async def _build_record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision, digest: str) -> dict[str, str]:
+    """Return the labels for Helm's release record.
+
+    Among other things, they stop `destroy` from removing adopted gateways.
+    """
     labels = {DIGEST: digest, NETWORK: ctx.proposal.shared.owner(step, ctx.plan.network_name)}
     if decision.located is not None:
         labels[CHART] = decision.located.digest.removeprefix("sha256:")[:LENGTH]
@@ -180,7 +183,7 @@ async def _record_labels(ctx: RunContext, step: ReleaseStep, decision: Decision,
 async def _run_helm(
     ctx: RunContext, operation: HelmOperation, waiting: ReleaseWait
 ) -> tuple[HelmOutcome, Finding | None]:
-    """Run Helm and watch its hooks. A terminal finding, or the end of the run, cancels Helm cleanly."""
+    """Run Helm while watching its hooks, and cancel it gracefully on a terminal finding or when the run ends."""
     stop = asyncio.Event()
     helm_ended = asyncio.Event()
     helm = asyncio.create_task(ctx.tools.driver.run(operation, cancel=stop), name=f"helm {operation.release}")
@@ -190,11 +193,12 @@ async def _run_helm(
         try:
             await asyncio.wait({helm, watching}, return_when=asyncio.FIRST_COMPLETED)
             if watching.done() and not helm.done():
-                watching.result()  # raises if the watches have failed
+                watching.result()  # raises if the watches failed
                 stop.set()
             return await asyncio.shield(helm), await watching
         except BaseException:
-            # This task is cancelled, or the watches failed. Helm must end first, so that it applies nothing afterwards.
+            # The task was cancelled or the watches failed. Wait for Helm to exit so that it cannot apply anything
+            # later.
             stop.set()
             with contextlib.suppress(TimeoutError, asyncio.CancelledError):
                 async with asyncio.timeout(GRACE * 0.8):
@@ -203,28 +207,30 @@ async def _run_helm(
 
 
 async def _find_pending_records(ctx: RunContext, step: ReleaseStep, revision: int | None) -> tuple[Record, ...] | None:
-    """Return the records of a release whose operation succeeded but is still recorded as pending; otherwise None.
+    """Return a release's records if its operation succeeded but is still recorded as pending, or None otherwise.
 
-    Helm reports success even if it cannot write the last change of its record because the connection was lost [helm:
-    pkg/action/install.go, "a tricky case"]. Helm would then refuse any operation on the release, and the next run would
-    treat the installation as interrupted.
+    Helm reports success even if a lost connection keeps it from writing the final update to its record [helm:
+    pkg/action/install.go, "a tricky case"]. It would then reject any further operation on the release, and the next run
+    would treat the installation as interrupted.
     """
     client = ctx.access(step).client
-    record = KubeObject(await client.get(ObjectRef("v1", "Secret", _name_record(step, revision), step.namespace)))
+    record = KubeObject(
+        await client.get(ObjectRef("v1", "Secret", _format_record_name(step, revision), step.namespace))
+    )
     if not record.labels.get("status", "").startswith("pending-"):
         return None
     return (await release_records(client, str(step.namespace))).get(step.release)
 
 
-def _name_record(step: ReleaseStep, revision: int | None) -> str:
+def _format_record_name(step: ReleaseStep, revision: int | None) -> str:
     return f"sh.helm.release.v1.{step.release}.v{revision or 1}"
 
 
 async def _follow_rendered_objects(
     ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait, revision: int | None
 ) -> None:
-    """Wait for the objects that the chart actually rendered. Another chart version may have others than the plan."""
-    objects = await installed_objects(ctx.access(step).client, str(step.namespace), _name_record(step, revision))
+    """Start watching the objects that the chart actually rendered, which can differ from the plan in other versions."""
+    objects = await installed_objects(ctx.access(step).client, str(step.namespace), _format_record_name(step, revision))
     if not objects:
         return
     rendered_refs = []
@@ -232,20 +238,20 @@ async def _follow_rendered_objects(
     for obj in map(KubeObject, objects):
         if "helm.sh/hook" in obj.annotations:
             continue
-        # The manifest does not show whether a kind is namespaced. The plan does, and these kinds are known.
+        # Manifests do not show whether a kind is namespaced, so rely on the plan and on these well-known kinds.
         is_cluster_scoped = obj.kind in {"CustomResourceDefinition", "StorageClass", "Namespace", "ClusterRole"}
         namespace = None if is_cluster_scoped else obj.namespace or step.namespace
         ref = planned.get((obj.kind, obj.name), ObjectRef(obj.api_version, obj.kind, obj.name, namespace))
-        # Only the release's namespace is watched. Objects in other namespaces are applied without a wait.
+        # Only the release's namespace is watched, so objects in other namespaces are not waited for.
         if ref.namespace in {None, step.namespace}:
             rendered_refs.append(ref)
     waiting.objects.targets = awaited_objects(step, rendered_refs)
     await waiting.follow()
 
 
-def _failure_result(ctx: RunContext, step: ReleaseStep, outcome: HelmOutcome, finding: Finding | None) -> Result:
+def _describe_failure(ctx: RunContext, step: ReleaseStep, outcome: HelmOutcome, finding: Finding | None) -> Result:
     if outcome.reason in {"cancelled", "killed"} and finding is None and ctx.cancel.stopping.is_set():
-        return Result("cancelled", "stopped while Helm was running; the next run repairs the release")
+        return Result("cancelled", "stopped while Helm was running; the next run will repair the release")
     if finding is not None:
         return Result.failed(finding.cause, finding.remedy)
     message = outcome.error or "Helm did not report a reason"

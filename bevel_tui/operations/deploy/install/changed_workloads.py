@@ -1,4 +1,4 @@
-"""Take manually changed objects back, so that Helm can apply their release again."""
+"""Reclaim ownership of manually changed fields so that Helm can apply the release again."""
 
 from __future__ import annotations
 
@@ -25,12 +25,12 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
-#: attempts to replace an object that others change at the same time
+#: The maximum number of attempts to update an object that is being changed concurrently.
 _ATTEMPTS = 10
 _VERSION = re.compile(r"^(?P<repository>.+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
 
 
-class _Pair(NamedTuple):
+class _ObjectPair(NamedTuple):
     ref: ObjectRef
     deployed: Object
     live: Object
@@ -42,50 +42,57 @@ async def take_back(
     installed: Iterable[Object],
     render: Callable[[], Awaitable[Sequence[Object]]],
 ) -> list[str]:
-    """Prepare manually changed objects for an upgrade, which would have a conflict with their other managers.
+    """Reclaim manually changed objects before an upgrade, which would otherwise conflict with their field managers.
 
-    `render` returns the objects that Helm will apply. Returns a sentence for each changed object. Raises
-    BevelError(STEP_FAILED) if an older version would replace a newer one, which may have converted the node's data, and
-    ApiError.
+    `render` returns the objects that Helm will apply. Return one message for each changed object.
+
+    Raises ApiError, or BevelError(STEP_FAILED) if the upgrade would downgrade an image, because the newer version may
+    have converted the node's data.
     """
-    edited = [each for each in await _read_live_objects(client, namespace, installed) if _list_rivals(each.live)]
+    edited = [
+        each for each in await _read_live_objects(client, namespace, installed) if _list_other_managers(each.live)
+    ]
     manifest = await render() if edited else ()
-    planned = [each._replace(deployed=obj) for each in edited if (obj := find_object(each.ref, manifest)) is not None]
+    planned = []
+    for pair in edited:
+        rendered = find_object(pair.ref, manifest)
+        if rendered is not None:
+            planned.append(pair._replace(deployed=rendered))
     for pair in planned:
-        await _refuse_older(client, pair, by_hand=True)
+        await _refuse_downgrade(client, pair, is_manual=True)
     notices = []
     for ref, deployed, _ in planned:
         managers = await _release_fields(client, ref, deployed, with_additions=False)
         if managers:
-            notices.append(
-                f"{ref.kind} {ref.name} was changed with {', '.join(managers)}. bevel-tui is reapplying its release."
-            )
+            notices.append(f"{ref.kind} {ref.name} was changed by {', '.join(managers)}. Reapplying its release.")
     return notices
 
 
 async def take_back_revision(
     client: ClusterClient, namespace: str, wanted: Sequence[Object], *, is_put_back: bool = False
 ) -> None:
-    """Do the same before Helm applies a stored revision, whose versions may all be older.
+    """Reclaim changed objects before Helm applies a stored revision, checking all of them for downgrades.
 
-    A put-back also removes the fields that people added.
+    With `is_put_back`, manually added fields are removed as well.
     """
     pairs = await _read_live_objects(client, namespace, wanted)
     for pair in pairs:
-        await _refuse_older(client, pair, by_hand=False)
+        await _refuse_downgrade(client, pair, is_manual=False)
     await migrate_field_manager(client, namespace, wanted)
     for ref, deployed, _ in pairs:
         await _release_fields(client, ref, deployed, with_additions=is_put_back)
 
 
-async def _read_live_objects(client: ClusterClient, namespace: str, manifest: Iterable[Object]) -> list[_Pair]:
+async def _read_live_objects(client: ClusterClient, namespace: str, manifest: Iterable[Object]) -> list[_ObjectPair]:
     compared = [(locate_object(obj, namespace), obj) for obj in manifest if is_compared(obj)]
     live_objects = await gather_all(client.get(ref) for ref, _ in compared)
-    return [_Pair(ref, obj, live) for (ref, obj), live in zip(compared, live_objects, strict=True) if live is not None]
+    return [
+        _ObjectPair(ref, obj, live) for (ref, obj), live in zip(compared, live_objects, strict=True) if live is not None
+    ]
 
 
-def _list_rivals(live: Object) -> list[Object]:
-    """The managers whose fields Helm may overwrite. What bevel-tui has renewed or expanded must stay."""
+def _list_other_managers(live: Object) -> list[Object]:
+    """Return the managers whose fields Helm may overwrite, excluding bevel-tui's own renewals and volume expansions."""
     is_own_kept = live["kind"] in RENEWED_KINDS
     return [entry for entry in list_editors(live) if not (is_own_kept and entry["manager"] == FIELD_MANAGER)]
 
@@ -93,7 +100,7 @@ def _list_rivals(live: Object) -> list[Object]:
 async def _release_fields(
     client: ClusterClient, ref: ObjectRef, deployed: Object, *, with_additions: bool
 ) -> list[str]:
-    """Take the fields of a manifest from their other managers, and return these. A controller may write at the same time."""
+    """Take the manifest's fields away from other field managers and return their names, retrying on write conflicts."""
     for attempts_left in reversed(range(_ATTEMPTS)):
         live = await client.get(ref)
         if live is None:
@@ -103,33 +110,36 @@ async def _release_fields(
             undo = list_undo_operations(changes)
             if undo:
                 live = await client.patch(ref, undo, kind="json")
-            return await _drop_claims(client, live, deployed)
+            return await _drop_ownership(client, live, deployed)
         except ApiError as error:
             if error.status != 409 or not attempts_left:
                 raise
     return []
 
 
-async def _drop_claims(client: ClusterClient, live: MutableObject, deployed: Object) -> list[str]:
-    """Added fields keep their manager, so that later comparisons still find them."""
+async def _drop_ownership(client: ClusterClient, live: MutableObject, deployed: Object) -> list[str]:
+    """Remove other managers' ownership of the deployed fields, and return the names of those managers.
+
+    Manually added fields keep their manager, so that later comparisons can still detect them.
+    """
     managers = set()
     entries = live["metadata"].get("managedFields") or []
-    rivals = _list_rivals(live)
+    other_managers = _list_other_managers(live)
     for entry in entries:
-        if entry not in rivals:
+        if entry not in other_managers:
             continue
         fields = omit_deployed_fields(entry.get("fieldsV1") or {}, deployed)
         if fields != entry.get("fieldsV1"):
             entry["fieldsV1"] = fields
             managers.add(entry["manager"])
     if managers:
-        # an empty list would leave the managers as they are
+        # An empty list would leave the managers unchanged, so send `[{}]` to clear them.
         live["metadata"]["managedFields"] = [entry for entry in entries if entry.get("fieldsV1")] or [{}]
         await client.replace(live)
     return sorted(managers - {FIELD_MANAGER})
 
 
-async def _refuse_older(client: ClusterClient, pair: _Pair, *, by_hand: bool) -> None:
+async def _refuse_downgrade(client: ClusterClient, pair: _ObjectPair, *, is_manual: bool) -> None:
     ref = pair.ref
     live = Workload(pair.live)
     if live.kind not in KINDS:
@@ -144,7 +154,7 @@ async def _refuse_older(client: ClusterClient, pair: _Pair, *, by_hand: bool) ->
         comparison = (
             f"{ref.kind} {ref.namespace}/{ref.name} is running {live_image}, which is newer than {planned_image}"
         )
-        if not by_hand:
+        if not is_manual:
             raise BevelError(
                 Code.STEP_FAILED, f"{comparison} in that revision. {reason}", remedy="Keep the newer version."
             )
@@ -159,7 +169,10 @@ async def _refuse_older(client: ClusterClient, pair: _Pair, *, by_hand: bool) ->
 
 
 async def _has_run(client: ClusterClient, ref: ObjectRef, live: Workload, image: str) -> bool:
-    """Whether a pod of the workload has started a container with this image. The kubelet reports imageID only then."""
+    """Return whether any of the workload's pods has started a container with `image`.
+
+    The kubelet only reports an imageID once the container has started.
+    """
     pods = map(Pod, await client.list("v1", "Pod", ref.namespace))
     statuses = [
         status for pod in pods if live.match_labels.items() <= pod.labels.items() for status in pod.all_statuses
@@ -168,7 +181,7 @@ async def _has_run(client: ClusterClient, ref: ObjectRef, live: Workload, image:
 
 
 def is_newer(image: str, other: str) -> bool:
-    """Whether an image has a higher version than another one of the same repository. False if this is unknown."""
+    """Return whether `image` is a newer version of the same repository as `other`, or False if that is unknown."""
     first_match = _VERSION.match(image)
     second_match = _VERSION.match(other)
     if first_match is None or second_match is None:

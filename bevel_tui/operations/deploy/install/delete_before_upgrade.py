@@ -1,9 +1,10 @@
-"""What prevents Helm from installing or upgrading a release, and is removed before it runs.
+"""Remove anything that would keep Helm from installing or upgrading a release.
 
-The template of a Job cannot be changed, and a failed Job stays failed. Such a Job must be deleted first. Bevel's Jobs
-without hooks are ordinary objects of their release and remain after completion. The immutable fields of a StatefulSet,
-especially its volume claims, only change if the user deletes the StatefulSet. bevel-tui refuses such a change and
-explains it.
+A Job's template is immutable and a failed Job stays failed, so such Jobs have to be deleted first. This affects Bevel's
+non-hook Jobs, which are ordinary objects of their release and remain after they complete.
+
+Changing a StatefulSet's immutable fields, in particular its volume claim templates, requires deleting the StatefulSet.
+That is left to the user, so bevel-tui refuses the change and explains how to make it.
 """
 
 from __future__ import annotations
@@ -28,19 +29,19 @@ from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
-#: immutable fields in the spec of a Job
-_FIXED = ("template", "completions", "selector", "completionMode")
-#: immutable fields in the spec of a StatefulSet (Kubernetes 1.34, pkg/apis/apps/validation: all except replicas,
-#: ordinals, template, updateStrategy, revisionHistoryLimit, persistentVolumeClaimRetentionPolicy and minReadySeconds)
-_FIXED_SET = ("volumeClaimTemplates", "serviceName", "selector", "podManagementPolicy")
+#: The immutable fields in a Job's spec.
+_IMMUTABLE_JOB_FIELDS = ("template", "completions", "selector", "completionMode")
+#: The immutable fields in a StatefulSet's spec (Kubernetes 1.34, pkg/apis/apps/validation: all except replicas,
+#: ordinals, template, updateStrategy, revisionHistoryLimit, persistentVolumeClaimRetentionPolicy and minReadySeconds).
+_IMMUTABLE_STATEFUL_SET_FIELDS = ("volumeClaimTemplates", "serviceName", "selector", "podManagementPolicy")
 
 
 async def remove_obstacles(
     ctx: RunContext, step: ReleaseStep, operation: HelmOperation, records: tuple[Record, ...], repair: Repair
 ) -> None:
-    """Remove obsolete records, an incomplete removal, and Jobs that cannot be changed, as `repair` says.
+    """Apply the cleanup that `repair` calls for: finish an uninstall, or delete obsolete records and immutable Jobs.
 
-    Raises ApiError, and BevelError(FIXED_FIELD) if the upgrade would change immutable fields.
+    Raises ApiError, or BevelError(FIXED_FIELD) if the upgrade would change a StatefulSet's immutable fields.
     """
     client = ctx.access(step).client
     if repair.uninstall:
@@ -55,13 +56,13 @@ async def remove_obstacles(
         return new_objects or objects(await ctx.tools.driver.render(operation))
 
     if records:
-        old_objects = await installed_objects(client, str(step.namespace), _running_revision(records).secret)
+        old_objects = await installed_objects(client, str(step.namespace), _find_running_revision(records).secret)
     if records and (stateful_sets or not all(job.condition("Failed").is_true for job in jobs)):
         new_objects = await render()
     if repair.verb == "upgrade":
         refuse_immutable_changes(step, operation.context, stateful_sets, old_objects, new_objects)
     for name, reason in jobs_to_delete(jobs, old_objects, new_objects).items():
-        ctx.notify(step, f"bevel-tui creates Job {step.namespace}/{name} again: {reason}.")
+        ctx.notify(step, f"Recreating Job {step.namespace}/{name} because {reason}.")
         await client.delete(ObjectRef("batch/v1", "Job", name, step.namespace))
     await migrate_field_manager(client, str(step.namespace), old_objects)
     await aggregated_roles.release_rules(client, step)
@@ -73,15 +74,18 @@ async def remove_obstacles(
 
 
 async def _read_jobs_and_sets(ctx: RunContext, step: ReleaseStep) -> tuple[list[Workload], list[str]]:
-    """Return the release's existing Jobs, and the names of its existing StatefulSets."""
+    """Return the release's existing Jobs and the names of its existing StatefulSets."""
     refs = list_rendered(step, "Job", "StatefulSet", with_hooks=False)
-    answers = await ctx.evaluate(lambda now: pair_each(partial(now.running.get, step.cluster), refs))
-    jobs = [Workload(obj) for ref, obj in answers if obj is not None and ref.kind == "Job"]
-    return jobs, [ref.name for ref, obj in answers if obj is not None and ref.kind == "StatefulSet"]
+    results = await ctx.evaluate(lambda now: pair_each(partial(now.running.get, step.cluster), refs))
+    jobs = [Workload(obj) for ref, obj in results if obj is not None and ref.kind == "Job"]
+    return jobs, [ref.name for ref, obj in results if obj is not None and ref.kind == "StatefulSet"]
 
 
-def _running_revision(records: tuple[Record, ...]) -> Record:
-    """Return the record of the revision that is most likely running. A failed revision may have changed no object."""
+def _find_running_revision(records: tuple[Record, ...]) -> Record:
+    """Return the record of the revision that is most likely running.
+
+    A failed revision may not have changed anything.
+    """
     newest = {record.status: record for record in records}
     return newest.get("deployed") or newest.get("superseded") or records[-1]
 
@@ -93,35 +97,35 @@ def _select_kind(kind: str, manifest: Iterable[Object]) -> dict[str, Workload]:
 def immutable_changes(
     names: Iterable[str], installed: Mapping[str, Workload], wanted: Mapping[str, Workload]
 ) -> dict[str, str]:
-    """Return the StatefulSets whose immutable fields would change, with the old and new values of these fields.
+    """Describe the changes to immutable fields, with old and new values, keyed by StatefulSet name.
 
-    `names` are the existing StatefulSets. `installed` and `wanted` are rendered by the installed and by the new
-    release.
+    `names` lists the existing StatefulSets. `installed` and `wanted` hold the StatefulSets as rendered by the installed
+    release and the new one.
     """
     changes = {}
     for name in names:
         if name in installed and name in wanted:
             old = installed[name].spec
             new = wanted[name].spec
-            fields = [field for field in _FIXED_SET if old.get(field) != new.get(field)]
+            fields = [field for field in _IMMUTABLE_STATEFUL_SET_FIELDS if old.get(field) != new.get(field)]
             if fields:
                 changes[name] = "; ".join(_describe_change(field, old.get(field), new.get(field)) for field in fields)
     return changes
 
 
 def _describe_change(field: str, old_value: object, new_value: object) -> str:
-    """Describe one change. For volume claims, only the differences are listed."""
+    """Describe a change to one field. For volume claim templates, list only the values that differ."""
     if field != "volumeClaimTemplates":
         return f"{field} {old_value} -> {new_value}"
     old, new = (dict(_leaf_values(claims)) for claims in (old_value, new_value))
     changes = [
         f"{key} {old.get(key, 'unset')} -> {new.get(key, 'unset')}" for key in old | new if old.get(key) != new.get(key)
     ]
-    return f"{field}: {', '.join(changes) or 'another order'}"
+    return f"{field}: {', '.join(changes) or 'reordered'}"
 
 
 def _leaf_values(value: object, path: str = "") -> Iterator[tuple[str, object]]:
-    """Yield every value of a tree with its path. Entries of a list are identified by name if they have one."""
+    """Yield the path and value of every leaf in a nested structure. List entries are identified by name if possible."""
     if isinstance(value, Mapping):
         for key, inner in value.items():
             yield from _leaf_values(inner, f"{path}.{key}" if path else str(key))
@@ -136,32 +140,35 @@ def _leaf_values(value: object, path: str = "") -> Iterator[tuple[str, object]]:
 def jobs_to_delete(
     live: Iterable[Workload], old_objects: Iterable[Object], new_objects: Iterable[Object]
 ) -> dict[str, str]:
-    """Return the names of live Jobs that must be deleted before an upgrade, with the reason.
+    """Return the Jobs that must be deleted before an upgrade, as a mapping from name to reason.
 
-    The objects of the installed release are compared with those of the new one, because the live object also has fields
-    that the API server added. A completed Job without changes stays.
+    The new manifest is compared with the installed one rather than with the live objects, which include fields added by
+    the API server. Completed Jobs that are unchanged are left alone.
     """
-    installed = _read_fixed_fields(old_objects)
-    wanted = _read_fixed_fields(new_objects)
+    installed = _read_immutable_fields(old_objects)
+    wanted = _read_immutable_fields(new_objects)
     reasons = {}
     for job in live:
         if job.condition("Failed").is_true:
-            reasons[job.name] = "it has failed"
+            reasons[job.name] = "it failed"
         elif job.name in installed and job.name in wanted and installed[job.name] != wanted[job.name]:
-            reasons[job.name] = "its template would change, which Kubernetes does not allow"
+            reasons[job.name] = "its template has changed and cannot be updated in place"
     return reasons
 
 
-def _read_fixed_fields(manifest: Iterable[Object]) -> dict[str, list[object]]:
-    """The immutable values of the Jobs without hooks, by name."""
+def _read_immutable_fields(manifest: Iterable[Object]) -> dict[str, list[object]]:
+    """Return the values of the immutable fields of each non-hook Job, keyed by Job name."""
     jobs = [job for job in _select_kind("Job", manifest).values() if "helm.sh/hook" not in job.annotations]
-    return {job.name: [job.spec.get(field) for field in _FIXED] for job in jobs}
+    return {job.name: [job.spec.get(field) for field in _IMMUTABLE_JOB_FIELDS] for job in jobs}
 
 
 def refuse_immutable_changes(
     step: ReleaseStep, context: str, names: list[str], old_objects: Iterable[Object], new_objects: Iterable[Object]
 ) -> None:
-    """Raise BevelError(FIXED_FIELD). Helm would fail later, after changing other objects."""
+    """Raise BevelError(FIXED_FIELD) if an upgrade would change a StatefulSet's immutable fields.
+
+    Helm would fail too, but only after it had changed other objects.
+    """
     installed = _select_kind("StatefulSet", old_objects)
     wanted = _select_kind("StatefulSet", new_objects)
     for name, change in immutable_changes(names, installed, wanted).items():

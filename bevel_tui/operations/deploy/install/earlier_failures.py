@@ -1,9 +1,9 @@
-"""Start again what had failed before a step began. The user may have corrected the cause in the meantime.
+"""Restart pods and Jobs that had already failed when a step started, since the user may have fixed the cause.
 
-After such a correction, the pod may stay in back-off for minutes, and the controller's last event still reports the old
-error. The new attempt would fail at once with the old cause. So `OldFindings` remembers the objects at the start of the
-wait; it compares no clocks, because the cluster's may differ. A finding counts again when the objects show a newer
-failure, or when the controller must have retried long ago.
+Even after a fix, a pod can stay in back-off for minutes while the controller's last event still reports the old error,
+which would make the new attempt fail immediately. To avoid this, `OldFindings` records the state of the objects when
+the wait starts. It does not compare timestamps, because the cluster's clock may be skewed. A finding counts again once
+the objects show a new failure, or once the controller must have long since retried.
 """
 
 from __future__ import annotations
@@ -25,43 +25,43 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
-#: seconds within which a watch must report an object that was created again
-_SEEN = 30.0
-#: seconds after which an unchanged finding counts: kubelet and scheduler retry after 300 s at the latest, a controller
-#: after up to 1000 s (client-go, DefaultControllerRateLimiter)
+#: Seconds to wait for the watch to report a recreated object.
+_WATCH_TIMEOUT_SECONDS = 30.0
+#: Seconds after which an unchanged finding counts again. The kubelet and scheduler retry within 300 s, and controllers
+#: within 1000 s (client-go, DefaultControllerRateLimiter).
 PATIENCE = 1030.0
 
-#: kinds that Kubernetes retries by itself; findings about other kinds always count
-_TRIED_AGAIN = {"Pod", "Job", "StatefulSet", "DaemonSet", "Deployment", "ReplicaSet", "PersistentVolumeClaim"}
-#: the code of a Job that has failed finally and is not retried
-_GAVE_UP = "JOB-BACKOFF"
+#: The kinds that Kubernetes retries automatically. Findings about other kinds always count.
+_RETRIED_KINDS = {"Pod", "Job", "StatefulSet", "DaemonSet", "Deployment", "ReplicaSet", "PersistentVolumeClaim"}
+#: The finding code for a Job that has failed permanently and will not be retried.
+_JOB_FAILED_CODE = "JOB-BACKOFF"
 
-Signs = tuple[Hashable, ...]
+FailureFingerprint = tuple[Hashable, ...]
 
 
 @dataclass(slots=True)
 class EarlierFailures:
-    """Pods and Jobs of one release that failed before its step."""
+    """Tracks and restarts a release's pods and Jobs that had already failed when its step started."""
 
     objects: ReleaseObjects
-    #: uids of pods that were in back-off; None until `remember`
+    #: The UIDs of the pods that were in back-off. None until `remember` is called.
     _backed_off: frozenset[str] | None = None
     _failed_jobs: frozenset[str] = frozenset()
     _deleted: set[str] = field(default_factory=set)
 
     def remember(self) -> None:
-        """Record what has failed. Only the first call has an effect."""
+        """Record which pods and Jobs have already failed. Only the first call has an effect."""
         if self._backed_off is not None:
             return
         pods = self.objects.list_pods()
         jobs = map(Workload, self.objects.object_cache.objects().get("Job", ()))
         self._backed_off = frozenset(pod.uid for pod in pods if is_backing_off(pod))
         self._failed_jobs = frozenset(job.uid for job in jobs if judge_readiness("Job", job).state == "failed")
-        # attempts of an earlier run do not count as this step's errors
+        # Attempts from earlier runs do not count as errors of this step.
         self.objects.history |= frozenset(pod.uid for pod in pods)
 
     async def restart(self) -> None:
-        """Delete or create again what Kubernetes would not try again, or only later. Raises ApiError and BevelError."""
+        """Delete or recreate the objects that Kubernetes would retry late or never. Raises ApiError or BevelError."""
         await self._delete_stuck_pods()
         backed_off = self._backed_off
         self._backed_off = frozenset()
@@ -73,7 +73,7 @@ class EarlierFailures:
             await self._recreate_jobs(failed_jobs)
 
     async def _delete_stuck_pods(self) -> None:
-        """Delete pods of former templates that Kubernetes would never replace."""
+        """Delete pods with an outdated template that Kubernetes would never replace."""
         pods = self.objects.list_pods()
         for ref in self.objects.targets:
             stateful_set = self.objects.find(ref) if ref.kind == "StatefulSet" else None
@@ -91,24 +91,24 @@ class EarlierFailures:
         try:
             is_deleted = await access.client.delete(ObjectRef("v1", "Pod", name, namespace), uid=pod.uid)
         except ApiError as error:
-            if error.status == 409:  # a new pod has the name now
+            if error.status == 409:  # the pod has already been replaced
                 return
             if error.status != 403:
                 raise
             raise BevelError(
                 Code.STEP_FAILED,
-                f"Pod {namespace}/{name} uses an outdated template from StatefulSet {stateful_set}, and never became ready. "
-                "Kubernetes does not replace such a pod, and you do not have permission to delete it.",
+                f"Pod {namespace}/{name} uses an outdated template from StatefulSet {stateful_set} and never became ready. "
+                "Kubernetes will not replace it, and you do not have permission to delete it.",
                 remedy=f"Ask someone with this permission to run: {kubectl(access.context, namespace)} delete pod {name}",
             ) from None
         if is_deleted:
             self._report(
-                f"bevel-tui is deleting pod {namespace}/{name}: it uses an outdated template from StatefulSet "
-                f"{stateful_set} and never became ready, and Kubernetes does not replace such a pod."
+                f"Deleted pod {namespace}/{name}: it used an outdated template from StatefulSet "
+                f"{stateful_set} and never became ready, so Kubernetes would not have replaced it."
             )
 
     async def _end_back_off(self, backed_off: frozenset[str]) -> None:
-        """Delete these pods if they still wait for their next attempt. The new pods start without a delay."""
+        """Delete the given pods if they are still in back-off, so that their replacements start immediately."""
         snapshot = self.objects.take_snapshot()
         own_workloads = self.objects.own_workloads(hooks=False)
         for pod in snapshot.of("Pod"):
@@ -126,40 +126,38 @@ class EarlierFailures:
         except ApiError as error:
             if error.status not in {403, 409}:
                 raise
-            return  # the kubelet tries again by itself, only later
+            return  # the kubelet will retry eventually
         if is_deleted:
             self._report(
-                f"Pod {ref.namespace}/{ref.name} was waiting to retry. bevel-tui is deleting it so that a new pod starts immediately."
+                f"Deleted pod {ref.namespace}/{ref.name}, which was in back-off, so that a new pod starts immediately."
             )
 
     async def _recreate_jobs(self, failed_jobs: frozenset[str]) -> None:
-        """Create these Jobs again if they belong to this release."""
+        """Recreate the given Jobs if they belong to this release."""
         for ref in self.objects.targets:
             job = self.objects.find(ref) if ref.kind == "Job" else None
             if job is None or job.uid not in failed_jobs or judge_readiness("Job", job).state != "failed":
                 continue
-            self._report(
-                f"bevel-tui is recreating Job {ref.namespace}/{ref.name} because the Job failed before this step started."
-            )
+            self._report(f"Recreating Job {ref.namespace}/{ref.name} because it failed before this step started.")
             await recreate_job(self.objects.access.client, ref, "failed")
             await self._wait_for_new_job(ref, job.uid)
 
-    async def _wait_for_new_job(self, ref: ObjectRef, former_uid: str) -> None:
+    async def _wait_for_new_job(self, ref: ObjectRef, previous_uid: str) -> None:
         """Wait until the watch reports the new Job. Raises TimeoutError."""
         object_cache = self.objects.object_cache
-        async with asyncio.timeout(_SEEN):
-            while (job := self.objects.find(ref)) is None or job.uid == former_uid:
+        async with asyncio.timeout(_WATCH_TIMEOUT_SECONDS):
+            while (job := self.objects.find(ref)) is None or job.uid == previous_uid:
                 await object_cache.changed(object_cache.stamp, 1.0)
 
     def _report(self, text: str) -> None:
         self.objects.ctx.notify(self.objects.step, text)
 
 
-def failure_signs(snapshot: ClusterSnapshot, finding: Finding) -> Signs:
-    """Return values that change when the object of a finding fails again.
+def failure_signs(snapshot: ClusterSnapshot, finding: Finding) -> FailureFingerprint:
+    """Return a fingerprint that changes whenever the finding's object fails again.
 
-    These are its uid, the counts of its events, and the restart counts of its containers. Events that only report a
-    back-off are left out, because nothing was tried again.
+    It consists of the object's UID, event counts and container restart counts. Back-off events are excluded, because
+    they do not indicate a new attempt.
     """
     obj = snapshot.find(finding.kind, finding.namespace, finding.name)
     if obj is None:
@@ -171,26 +169,26 @@ def failure_signs(snapshot: ClusterSnapshot, finding: Finding) -> Signs:
 
 @dataclass(slots=True)
 class OldFindings:
-    """State at the start of one wait. `now` is in seconds of a monotonic clock."""
+    """Remembers the findings that already existed when a wait started. Times are in seconds, from a monotonic clock."""
 
-    _seen: dict[str, Signs] = field(default_factory=dict)
+    _seen: dict[str, FailureFingerprint] = field(default_factory=dict)
     _since: float | None = None
 
     def judge(self, snapshot: ClusterSnapshot, findings: Iterable[Finding], now: float) -> list[Finding]:
-        """Return the findings. Those without a new failure since the start of the wait are no longer terminal."""
+        """Return the findings, marking as non-terminal those whose object has not failed again since the wait started."""
         findings = list(findings)
         if self._since is None:
             self._since = now
             self._seen = {finding.id: failure_signs(snapshot, finding) for finding in findings if _is_retried(finding)}
         if now - self._since >= PATIENCE:
             return findings
-        return [
-            finding.model_copy(update={"terminal": False})
-            if _is_retried(finding) and self._seen.get(finding.id) == failure_signs(snapshot, finding)
-            else finding
-            for finding in findings
-        ]
+        return [self._downgrade_if_old(snapshot, finding) for finding in findings]
+
+    def _downgrade_if_old(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
+        if _is_retried(finding) and self._seen.get(finding.id) == failure_signs(snapshot, finding):
+            return finding.model_copy(update={"terminal": False})
+        return finding
 
 
 def _is_retried(finding: Finding) -> bool:
-    return finding.terminal and finding.kind in _TRIED_AGAIN and finding.code != _GAVE_UP
+    return finding.terminal and finding.kind in _RETRIED_KINDS and finding.code != _JOB_FAILED_CODE

@@ -1,4 +1,7 @@
-"""Handoff of public material from one release to another, also across clusters. Private data stays in its cluster."""
+"""Hand off public material from one release to another, possibly across clusters.
+
+Private data never leaves its cluster.
+"""
 
 from __future__ import annotations
 
@@ -21,16 +24,16 @@ from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
-#: maximum number of log lines to search for a value that is handed over
+#: The maximum number of log lines to search for a handoff value.
 _LOG_LINES = 500
 
 
 async def perform(ctx: RunContext, step: HandoffStep) -> Result:
     """Perform the handoff. Raises ApiError, or BevelError(STEP_FAILED) if the source is missing or looks private."""
-    if _is_in_place(ctx, step):
+    if _is_up_to_date(ctx, step):
         return Result("unchanged")
     if step.crossing == "export":
-        # Another operator receives it. From now on, `handoff export` finds the material.
+        # The receiver is another operator, so there is nothing to copy. `handoff export` can now find the material.
         return Result("unchanged", f"ready for {', '.join(step.receivers)}: bevel-tui handoff export")
     received = await _get_material(ctx, step)
     if isinstance(received, Result):
@@ -42,21 +45,21 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
         return Result("ok")
     target = step.target_object
     if target is None:
-        return Result.failed(f"{step.id} names no target")
+        return Result.failed(f"{step.id} has no target")
     if not await _write_target(ctx, step, target, material):
         return Result("unchanged")
     ctx.record_change(step)
-    _report_handoff(ctx, step, material, _name_place(step.target_cluster, target), origin)
+    _report_handoff(ctx, step, material, _describe_location(step.target_cluster, target), origin)
     return Result("ok")
 
 
-def _is_in_place(ctx: RunContext, step: HandoffStep) -> bool:
-    """Whether the target release or the target object is as planned, and the source has not changed."""
+def _is_up_to_date(ctx: RunContext, step: HandoffStep) -> bool:
+    """Return whether the target release or object is up to date and the source has not changed."""
 
     def is_as_planned(step_id: str) -> bool:
         return step_id in ctx.decisions and ctx.decisions[step_id].action == "none"
 
-    # a release that may still be upgraded for one followed file needs all of its files
+    # A release that may still be upgraded because one tracked file changed needs all of its files.
     target = str(step.target_step)
     is_target_current = is_as_planned(target) and not may_change(ctx.decisions[target])
     if is_target_current and (step.policy == "frozen" or not _has_source_changed(ctx, step)):
@@ -70,16 +73,16 @@ def _has_source_changed(ctx: RunContext, step: HandoffStep) -> bool:
 
 
 async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, str] | Result:
-    """Return the material and its origin, or the result of a step that ends without it."""
+    """Return the material and a description of its origin, or the step's result if there is nothing to hand off."""
     private = list_private_keys(ctx.plan.steps, step.source, step.cluster)
     if step.policy == "frozen" and step.target_step is not None:
-        own_copy = await _own_copy(ctx, step)
+        own_copy = await _find_own_copy(ctx, step)
         if own_copy is not None:
             return extract(step, own_copy, private), "the existing copy"
     if step.crossing == "import":
         return await _wait_for_bundle(ctx, step, private)
     if step.log is not None:
-        return await _from_log(ctx, step, step.log)
+        return await _read_from_log(ctx, step, step.log)
     source = await ctx.access(step).client.get(step.source)
     if source is None:
         target = step.target_object
@@ -93,17 +96,17 @@ async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, s
             remedy=f"Check the Job that creates the object: {kubectl(ctx.access(step).context, step.source.namespace)} "
             "get jobs,pods",
         )
-    return extract(step, source, private), _name_place(step.cluster, step.source)
+    return extract(step, source, private), _describe_location(step.cluster, step.source)
 
 
-def _name_place(cluster: str, ref: ObjectRef) -> str:
+def _describe_location(cluster: str, ref: ObjectRef) -> str:
     return f"{cluster}/{ref.namespace}/{ref.kind} {ref.name}"
 
 
 async def _wait_for_bundle(
     ctx: RunContext, step: HandoffStep, private: tuple[str, ...]
 ) -> tuple[Material, str] | Result:
-    """Wait for the owner's bundle and return the material in it, or the result if the run stops before."""
+    """Wait for the sender's bundle and return its material, or the step's result if the run is stopped first."""
     sender = " or ".join(senders(ctx.network, step))
     if not await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
         return Result("cancelled", f"stopped while waiting for the bundle from {sender}")
@@ -113,7 +116,7 @@ async def _wait_for_bundle(
 
 
 async def source_object(access: ConnectedCluster, step: HandoffStep) -> MutableObject | None:
-    """Return the source object of a handoff; None if it, or the value in a log, does not exist. Raises ApiError."""
+    """Return a handoff's source object, or None if the object or logged value does not exist. Raises ApiError."""
     if step.log is None:
         return await access.client.get(step.source)
     lines = await access.client.logs(str(step.source.namespace), step.source.name, step.log.container, tail=_LOG_LINES)
@@ -121,13 +124,14 @@ async def source_object(access: ConnectedCluster, step: HandoffStep) -> MutableO
 
 
 def _find_in_log(step: HandoffStep, log: ContainerLog, lines: tuple[str, ...]) -> MutableObject | None:
-    """Return the last logged value, as the data of a source object."""
-    value = next((match[1] for line in reversed(lines) if (match := re.fullmatch(log.pattern, line.strip()))), None)
+    """Return the most recently logged value, wrapped in a source object, or None if there is none."""
+    matches = (re.fullmatch(log.pattern, line.strip()) for line in reversed(lines))
+    value = next((match[1] for match in matches if match), None)
     return None if value is None else {"apiVersion": "v1", "kind": "Pod", "data": {str(step.key): value}}
 
 
-async def _from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tuple[Material, str]:
-    """Return the value that a container wrote into its log. It is checked for private data like all other material."""
+async def _read_from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tuple[Material, str]:
+    """Return the value that a container logged. Like all material, it is checked for private data."""
     access = ctx.access(step)
     namespace = str(step.source.namespace)
     pod = step.source.name
@@ -136,18 +140,18 @@ async def _from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) -> tu
     if source is None:
         raise BevelError(
             Code.STEP_FAILED,
-            f"Container {log.container} of pod {namespace}/{pod} has not written the value that {step.id} must copy"
+            f"Container {log.container} of pod {namespace}/{pod} has not logged the value that {step.id} needs"
             + ("." if lines else ": its log is empty or was deleted."),
             remedy=f"Read the log: {kubectl(access.context, namespace)} logs {pod} "
-            f"-c {log.container}. To write the value again, delete the pod.",
+            f"-c {log.container}. To have the value logged again, delete the pod.",
         )
     return extract(step, source), f"log of {step.cluster}/{namespace}/{pod}"
 
 
-async def _own_copy(ctx: RunContext, step: HandoffStep) -> Object | None:
-    """Return the object that was created from a frozen file in the target's namespace, for an upgrade of the target.
+async def _find_own_copy(ctx: RunContext, step: HandoffStep) -> Object | None:
+    """Return the target namespace's own copy of a frozen file, for use when the target release is upgraded.
 
-    Hooks have changed the object since. The founder's original file would undo these changes.
+    Hooks have modified that copy since it was created, and using the founder's original would undo their changes.
     """
     target = ctx.progress.steps.get(str(step.target_step))
     decision = ctx.decisions.get(str(step.target_step))

@@ -1,8 +1,8 @@
-"""Hands the fields that the Helm library applied under the name `Python` over to the field manager `helm`.
+"""Transfer fields that the Helm library applied as field manager `Python` to the field manager `helm`.
 
-Helm names its field manager after its process. On macOS, bevel-tui 0.6.0 and earlier ran the library under the name of Python's
-launcher, so every later change to those releases would conflict with that manager. Renaming it only changes `managedFields`, and
-restarts nothing.
+Helm names its field manager after the running process. On macOS, bevel-tui 0.6.0 and earlier ran the library under the
+name of Python's launcher, so any later change to those releases would conflict with that manager. Renaming the manager
+only changes `managedFields` and does not restart anything.
 """
 
 from __future__ import annotations
@@ -18,16 +18,16 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
 _HELM = "helm"
-#: the executable of a framework build; free-threaded builds are called PythonT
+#: The executable name of a framework build of Python. Free-threaded builds are called PythonT.
 _PYTHON = re.compile(r"PythonT?")
-#: only Helm sets this annotation, which tells it apart from somebody's Python script
+#: Only Helm sets this annotation, which distinguishes it from other Python clients.
 _RELEASE_ANNOTATION = ("f:metadata", "f:annotations", "f:meta.helm.sh/release-name")
-#: attempts for an object that a controller changes at the same time
+#: The maximum number of attempts when a controller changes the object concurrently.
 _ATTEMPTS = 10
 
 
 async def migrate_field_manager(client: ClusterClient, namespace: str, manifest: Iterable[Object]) -> None:
-    """Rename the manager in the live objects of a release's manifest, where necessary. Raises ApiError."""
+    """Rename the `Python` field manager to `helm` in a release's live objects, where needed. Raises ApiError."""
     await gather_all(_migrate_object(client, locate_object(obj, namespace)) for obj in manifest)
 
 
@@ -53,7 +53,10 @@ def _is_applied_as_python(entry: JsonView) -> bool:
 
 
 def _rename_manager(entries: Iterable[JsonView]) -> list[Object]:
-    """A manager can have only one entry, and a release that was also upgraded from Linux already has one for `helm`."""
+    """Merge the `Python` and `helm` entries into a single `helm` entry.
+
+    A manager can only have one entry, and a release that was also upgraded from Linux already has one for `helm`.
+    """
     helm: Object = {}
     others = []
     for entry in entries:

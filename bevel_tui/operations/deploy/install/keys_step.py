@@ -1,6 +1,6 @@
-"""Creation of passwords, and of a node's keys for charts whose own keys would be wrong.
+"""Generate passwords, and generate node keys for charts that would generate incorrect ones.
 
-They are written from this process's memory directly into their Secret. An existing value is never changed.
+The values go straight from memory into their Secret. Existing values are never changed.
 """
 
 from __future__ import annotations
@@ -21,12 +21,15 @@ from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import KeysStep, ObjectRef, Password, PasswordsStep
 from bevel_tui.records.text.shell import kubectl
 
-#: clients must be given each new certificate, so it lasts long
+#: The lifetime is long because every new certificate has to be distributed to clients.
 CERTIFICATE_DAYS = 3650
 
 
 async def perform(ctx: RunContext, step: KeysStep) -> Result:
-    """Create the Secret if it does not exist. If an existing one lacks a key, the step fails. Raises ApiError."""
+    """Create the Secret if it does not exist.
+
+    The step fails if an existing Secret is missing a key. Raises ApiError.
+    """
     if isinstance(step, PasswordsStep):
         return await _write_passwords(ctx, step)
     client = ctx.access(step).client
@@ -46,24 +49,24 @@ def _encode(entries: Mapping[str, str]) -> dict[str, str]:
 
 
 def make_keys(kind: str, password: str | None) -> dict[str, str]:
-    """Return the keys of a Secret and their values as text. Raises KeyError for an unknown kind."""
+    """Generate node keys of the given kind and return them as Secret entries. Raises KeyError for an unknown kind."""
     return node_keys(kind).make(password or secrets.token_urlsafe(24))
 
 
 def _check_existing_keys(step: KeysStep, data: Mapping[str, str], context: str) -> Result:
-    lacking = sorted(key for key in node_keys(step.keys).NAMES if not data.get(key))
-    if not lacking:
+    missing_keys = sorted(key for key in node_keys(step.keys).NAMES if not data.get(key))
+    if not missing_keys:
         return Result("unchanged")
     return Result.failed(
-        f"Secret {step.namespace}/{step.name} exists, but has no value for {', '.join(lacking)}: Bevel's hook leaves "
-        f"the Secret incomplete when the hook generates the keys.",
+        f"Secret {step.namespace}/{step.name} exists but has no value for {', '.join(missing_keys)}. Bevel's hook leaves "
+        f"the Secret incomplete when it generates the keys itself.",
         f"If the node is installed, uninstall it. Then delete the Secret "
         f"({kubectl(context, step.namespace)} delete secret {step.name}) and run the same command again.",
     )
 
 
 async def _write_passwords(ctx: RunContext, step: PasswordsStep) -> Result:
-    """Create the Secret, or add the passwords that it lacks. Raises ApiError."""
+    """Create the Secret, or add any missing passwords to it. Raises ApiError."""
     client = ctx.access(step).client
     secret = await client.get(ObjectRef("v1", "Secret", step.name, step.namespace))
     data = dict(KubeObject(secret).data)
@@ -94,12 +97,12 @@ async def _restart_reader(client: ClusterClient, pod: ObjectRef, secret: str) ->
 async def _make_entries(client: ClusterClient, password: Password) -> dict[str, str]:
     if password.former_if is not None and await client.get(password.former_if) is not None:
         return {password.key: password.former, f"{password.key}.former": "true"}
-    # Scripts put passwords into URLs, YAML and SQL without quotes. The first letter keeps YAML from reading a number.
+    # Scripts put passwords into URLs, YAML and SQL unquoted. The leading letter keeps YAML from parsing a number.
     return {password.key: f"p{secrets.token_hex(16)}"}
 
 
 def _make_certificate(host: str) -> dict[str, str]:
-    """A self-signed certificate and its key. It is no CA, so a client that trusts it trusts only these hosts."""
+    """Return a self-signed certificate and its key. It is not a CA, so trusting it only extends trust to `host`."""
     from cryptography import x509
     from cryptography.hazmat.primitives import hashes, serialization
     from cryptography.hazmat.primitives.asymmetric import ec

@@ -1,7 +1,7 @@
-"""Create deleted Secrets and ConfigMaps again from the running pods that mount them.
+"""Recreate deleted Secrets and ConfigMaps from the running pods that mount them.
 
-After the deletion of such an object, the kubelet leaves its files in running pods as they are. Their copy ends with the pod.
-[kubernetes: pkg/volume/secret/secret.go, pkg/volume/configmap/configmap.go]
+When such an object is deleted, the kubelet leaves its files in running pods, so a copy survives until the pod exits
+[kubernetes: pkg/volume/secret/secret.go, pkg/volume/configmap/configmap.go].
 """
 
 from __future__ import annotations
@@ -23,10 +23,12 @@ from bevel_tui.records.text.shell import kubectl
 
 
 async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
-    """Create deleted Secrets and ConfigMaps again, from running pods or from other keys. Raises ApiError and BevelError."""
+    """Recreate deleted Secrets and ConfigMaps from running pods or from other keys. Raises ApiError or BevelError."""
     is_installed = ctx.decisions[step.id].action == "none"
-    for copy in await ctx.evaluate(lambda now: find_deleted(now.running, step)) if is_installed else ():
-        await _create_object(ctx, step, copy.ref, await _read_files(ctx.access(step), copy), f"pod {copy.pod}")
+    if is_installed:
+        for copy in await ctx.evaluate(lambda now: find_deleted(now.running, step)):
+            files = await _read_files(ctx.access(step), copy)
+            await _create_object(ctx, step, copy.ref, files, f"pod {copy.pod}")
     for derived in await ctx.evaluate(lambda now: find_derived_objects(now.running, ctx.network.platform.type, step)):
         files = {key: text.encode() for key, text in derived.data.items()}
         await _create_object(ctx, step, derived.ref, files, derived.source)
@@ -44,13 +46,14 @@ async def _create_object(
         "data": {key: content.decode(errors="replace") for key, content in files.items()},
     }
     if await create_missing(ctx.access(step).client, document):
-        ctx.notify(
-            step, f"{ref.kind} {ref.namespace}/{ref.name} was deleted. bevel-tui is recreating it from {source}."
-        )
+        ctx.notify(step, f"{ref.kind} {ref.namespace}/{ref.name} was deleted. Recreated it from {source}.")
 
 
 async def _read_files(access: ConnectedCluster, copy: MountedObject) -> dict[str, bytes]:
-    """Return the files of an object by data key. Raises ApiError, and BevelError if a necessary one cannot be read."""
+    """Read an object's files from the pod, keyed by data key.
+
+    Raises ApiError, or BevelError if a required file cannot be read.
+    """
     data = {}
     for key, path in copy.paths.items():
         try:
@@ -68,8 +71,8 @@ async def _read_files(access: ConnectedCluster, copy: MountedObject) -> dict[str
 async def _read_file(client: ClusterClient, copy: MountedObject, path: str) -> bytes:
     content = b""
     async with client.exec(str(copy.ref.namespace), copy.pod, copy.container, ("cat", path)) as stream:
-        while piece := await stream.read():
-            content += piece
+        while chunk := await stream.read():
+            content += chunk
     return content
 
 

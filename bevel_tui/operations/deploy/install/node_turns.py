@@ -1,7 +1,7 @@
-"""Apply the rule for stopping a node (`network.stop_rule`) to a deployment: the order of the steps, and their waits.
+"""Order a deployment's node restarts and make each wait until it is safe, according to `network.stop_rule`.
 
-A deployment can add and remove nodes, and the ledger learns of that somewhere in between. So a stop must be safe for the
-nodes that run now, and for those of the preset.
+A deployment can add and remove nodes, and the ledger picks up those changes at some point during the run. Stopping a
+node must therefore be safe both for the current set of nodes and for the set in the preset.
 """
 
 from __future__ import annotations
@@ -29,9 +29,9 @@ from bevel_tui.tasks import gather_or_stop
 
 
 async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
-    """Return `needs` with the turns of the running nodes that may change, and write them into `ctx.schedule`."""
+    """Extend `needs` so that running nodes restart one at a time, and record that order in `ctx.schedule`."""
     nodes = list_ledger_nodes(ctx.network)
-    stoppable = [node for node in nodes if _is_ours(ctx, node) and is_stoppable(node)]
+    stoppable = [node for node in nodes if _is_managed(ctx, node) and is_stoppable(node)]
     changing = [node for node in stoppable if _is_running_and_may_change(ctx, node)]
     leaving = _list_leaving_nodes(ctx.proposal)
     if not changing and not leaving:
@@ -49,13 +49,13 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     return needs
 
 
-def _is_ours(ctx: RunContext, node: LedgerNode) -> bool:
+def _is_managed(ctx: RunContext, node: LedgerNode) -> bool:
     return node.managed and node.id in ctx.decisions
 
 
 def _is_absent(ctx: RunContext, node: LedgerNode) -> bool:
-    """Whether this run must first install the node. Those of other operators count as installed."""
-    return _is_ours(ctx, node) and not ctx.decisions[node.id].records
+    """Return whether this run has yet to install the node. Other operators' nodes count as installed."""
+    return _is_managed(ctx, node) and not ctx.decisions[node.id].records
 
 
 def _is_running_and_may_change(ctx: RunContext, node: LedgerNode) -> bool:
@@ -63,21 +63,23 @@ def _is_running_and_may_change(ctx: RunContext, node: LedgerNode) -> bool:
 
 
 def _order_lane(ctx: RunContext, needs: Needs, lane: Sequence[LedgerNode], down: Collection[LedgerNode]) -> Needs:
-    """Return `needs` in which the working nodes of a lane change one after the other."""
+    """Extend `needs` so that the healthy nodes of a lane are changed one at a time."""
     turns = [node.id for node in lane if node not in down and _is_running_and_may_change(ctx, node)]
-    # down nodes may need each other for a quorum, so they change together, and a lasting outage holds nobody back
+    # Nodes that are down are changed together, since they may need each other for a quorum. If they stay down, they do
+    # not block the others.
     first = [node for node in lane if node in down and may_change(ctx.decisions[node.id])]
     installed_ids = {node.id for node in lane if not _is_absent(ctx, node)}
-    # validators without their ledger have an order of their own
+    # Validators that have lost their ledger data are ordered separately.
     free_ids = {node.id for node in lane} - ctx.proposal.returning.after.keys()
     needs = _remove_needs(needs, free_ids, installed_ids)
-    # a down node can also need the working ones through other steps, such as the copy of the founder's genesis
+    # A node that is down can also depend on healthy ones indirectly, such as through the copy of the founder's genesis.
     broken_ids = {node.id for node in first} & installed_ids & free_ids
     needs = _remove_needs(needs, add_needed_ids(needs, broken_ids) - {node.id for node in lane}, turns)
     needs, after = chain_lane(needs, [node.id for node in first], turns)
     ctx.schedule.after |= after
-    if turns and (installed := [node for node in first if node.id in installed_ids]):
-        text = f"Down, and therefore changed first: {join_names(installed)}. The others restart only while a quorum remains."
+    installed = [node for node in first if node.id in installed_ids]
+    if turns and installed:
+        text = f"These nodes are down, so they are updated first: {join_names(installed)}. The others restart only while a quorum remains."
         ctx.emit(Notice(level="warning", text=text))
     return needs
 
@@ -89,9 +91,10 @@ def _list_guarded_services(
     down: Collection[LedgerNode],
     blocked_ids: Collection[str],
 ) -> list[Service]:
-    """The services of the nodes that run now, and of those that may run during the turns. `blocked_ids` wait for a turn.
+    """Return the services to protect: those of the current nodes, and of the nodes that may run during the restarts.
 
-    A `leaving` node that is `down` never returns, so no stop waits for it to serve clients. Its vote counts until it has left.
+    `blocked_ids` are the steps that have to wait for a restart. A `leaving` node that is `down` will never come back,
+    so restarts do not wait for it to serve clients, but its vote still counts until it has been removed.
     """
     now = [node for node in nodes if not _is_absent(ctx, node)]
     meanwhile = [node for node in nodes if node in now or node.id not in blocked_ids]
@@ -102,7 +105,7 @@ def _list_guarded_services(
 
 
 def _list_leaving_nodes(proposal: Proposal) -> list[LedgerNode]:
-    """The nodes that are removed after all other steps."""
+    """Return the nodes that will be removed after all other steps have finished."""
     late_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.late if step.managed}
     former_state = proposal.former_state
     if not late_ids or former_state is None:
@@ -111,7 +114,11 @@ def _list_leaving_nodes(proposal: Proposal) -> list[LedgerNode]:
 
 
 def _remove_needs(needs: Needs, step_ids: Collection[str], installed_ids: Collection[str]) -> Needs:
-    """In the plan, a node waits for the scripts and certificates that another node's installation creates. These exist."""
+    """Drop the dependencies of `step_ids` on nodes that are already installed.
+
+    In the plan, a node waits for the scripts and certificates that another node's installation creates. If that node is
+    installed, they already exist.
+    """
     return {
         step_id: tuple(need for need in own_needs if step_id not in step_ids or need not in installed_ids)
         for step_id, own_needs in needs.items()
@@ -119,9 +126,10 @@ def _remove_needs(needs: Needs, step_ids: Collection[str], installed_ids: Collec
 
 
 def chain_lane(needs: Needs, first_ids: Sequence[str], turns: Sequence[str]) -> tuple[Needs, Needs]:
-    """Let `turns` follow each other, after `first_ids`. Return the new needs, and those of them that may fail.
+    """Chain the steps in `turns` so that they run one at a time, after `first_ids`.
 
-    The plan's order stays if other steps require it.
+    Return the new dependencies and the subset that only affects ordering, and so is allowed to fail. If the chain would
+    create a cycle, the plan's own order is used instead.
     """
     blocked_ids = add_dependent_ids(needs, turns)
     after = {turns[0]: tuple(step_id for step_id in first_ids if step_id not in blocked_ids)} if turns else {}
@@ -132,7 +140,7 @@ def chain_lane(needs: Needs, first_ids: Sequence[str], turns: Sequence[str]) -> 
 
 
 def _add_chain(needs: Needs, turns: Sequence[str], after: Needs) -> Needs:
-    """Raises graphlib.CycleError."""
+    """Add the dependencies in `after`, and make each turn depend on the previous one. Raises graphlib.CycleError."""
     chained_needs = dict(needs)
     for step_id, earlier_ids in (*after.items(), *((later, (earlier,)) for earlier, later in pairwise(turns))):
         chained_needs[step_id] = tuple(dict.fromkeys((*chained_needs[step_id], *earlier_ids)))
@@ -141,13 +149,19 @@ def _add_chain(needs: Needs, turns: Sequence[str], after: Needs) -> Needs:
 
 
 async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
-    """Wait until the release's node may stop. Return None then, else the result of the step. Raises BevelError."""
+    """Wait until it is safe to stop the release's node. Raises BevelError.
+
+    Return None on success, or the step's result if the run is stopped or times out first.
+    """
     stops = ctx.schedule.stops
-    if stops is None or not ctx.decisions[step.id].records or (node := stops.find_node(step.id)) is None:
+    if stops is None or not ctx.decisions[step.id].records:
+        return None
+    node = stops.find_node(step.id)
+    if node is None:
         return None
     reasons: list[str] = []
     try:
-        if await ctx.cancel.unless_stopped(_report(ctx, step.id, node, stops.wait_for_turn(node), reasons)):
+        if await ctx.cancel.unless_stopped(_emit_reports(ctx, step.id, node, stops.wait_for_turn(node), reasons)):
             return None
     except asyncio.CancelledError:
         if not ctx.cancel.expired:
@@ -155,25 +169,25 @@ async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
     if ctx.cancel.expired and reasons:
         remedy = "Bring the missing nodes back, then run the same command again. `bevel-tui diagnose` finds the cause."
         return Result("timed-out", problem=Problem(f"the run reached its time limit. {reasons[-1]}", remedy))
-    return Result("timed-out" if ctx.cancel.expired else "cancelled", "stopped before its node's turn")
+    return Result("timed-out" if ctx.cancel.expired else "cancelled", "stopped while waiting to restart the node")
 
 
 async def wait_for_removals(ctx: RunContext) -> None:
-    """Wait until the ledger can do without the nodes that leave it. Raises BevelError."""
+    """Wait until the ledger no longer needs the nodes that are being removed. Raises BevelError."""
     stops = ctx.schedule.stops
     if stops is None:
         return
     for node in _list_leaving_nodes(ctx.proposal):
         reports = stops.wait_for_removal(node, list_services(ctx.network))
-        await ctx.cancel.unless_stopped(_report(ctx, None, node, reports, []))
+        await ctx.cancel.unless_stopped(_emit_reports(ctx, None, node, reports, []))
 
 
-async def _report(
+async def _emit_reports(
     ctx: RunContext, step_id: str | None, node: LedgerNode, reports: AsyncIterator[StopReport], reasons: list[str]
 ) -> bool:
-    """Emit the reports, and add those of waits to `reasons`. Return True at their end."""
+    """Emit each report, collecting the reasons for waiting in `reasons`. Return True once the reports are exhausted."""
     async for report in reports:
-        if report.kind != "pauses":  # the run has announced those among its effects
+        if report.kind != "pauses":  # pauses were already announced as effects
             ctx.emit(Notice(level="warning", step=step_id, cluster=node.cluster, text=report.text))
         if report.kind == "waits":
             reasons.append(report.text)

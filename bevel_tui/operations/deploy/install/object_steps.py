@@ -1,4 +1,4 @@
-"""The steps that write one object which charts need: a namespace or a Secret. What others have created stays as it is."""
+"""Steps that create a namespace or Secret required by the charts. Objects created by others are left unchanged."""
 
 from __future__ import annotations
 
@@ -16,18 +16,19 @@ from bevel_tui.records.steps import KeysStep, NamespaceStep, ObjectRef, SecretSt
 from bevel_tui.records.text.shell import kubectl
 
 _TOO_LATE = Problem(
-    "The nodes have restarted too late for this change of the rules.", "Deploy again, which allows twice the time."
+    "The nodes restarted too late for this rule change to take effect.",
+    "Deploy again. The next attempt allows twice as long.",
 )
 
 
 async def write_secret(ctx: RunContext, step: SecretStep) -> Result:
-    """Create or update the Secret. One that bevel-tui did not create is left unchanged. Raises ApiError."""
+    """Create or update the Secret, unless it exists and was not created by bevel-tui. Raises ApiError."""
     client = ctx.access(step).client
     data = ctx.tools.secrets.data(step)
     existing_secret = await client.get(ObjectRef("v1", "Secret", step.name, step.namespace))
     if existing_secret is None:
         new_secret = build_secret(ctx, step, data, step.secret_type)
-        if step.too_late_at:  # the pods go by the cluster's clock, which a dry run tells
+        if step.too_late_at:  # pods use the cluster's clock, which a dry run reveals
             server_time = KubeObject(await client.try_create(new_secret)).created_at
             if max(time.time(), server_time or 0) >= step.too_late_at:
                 return Result("failed", problem=_TOO_LATE)
@@ -47,13 +48,13 @@ async def write_secret(ctx: RunContext, step: SecretStep) -> Result:
 
 
 async def replace_data(client: ClusterClient, existing: MutableObject, data: Mapping[str, str]) -> None:
-    """Give a Secret or a ConfigMap other data, unless it has changed since it was read. Raises ApiError."""
+    """Replace the data of a Secret or ConfigMap. Raises ApiError, including when it has changed since it was read."""
     existing["metadata"].pop("managedFields", None)
     await client.replace({**existing, "data": data})
 
 
 def build_secret(ctx: RunContext, step: SecretStep | KeysStep, data: Mapping[str, str], kind: str = "Opaque") -> Object:
-    """Return the Secret of a step. `data` is in base64."""
+    """Return the manifest of a step's Secret. The values in `data` must be base64-encoded."""
     metadata = {"name": step.name, "namespace": step.namespace, "labels": network_labels(ctx.plan.network_name)}
     return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "type": kind, "data": data}
 

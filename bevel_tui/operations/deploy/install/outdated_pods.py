@@ -1,10 +1,9 @@
-"""Pods that must be deleted so that a run can go on: those with the previous template of their workload, and those
-that wait for their next attempt after a cause that may be corrected.
+"""Find pods that hold up a run: those with an outdated template, and those in back-off for a cause that may be fixed.
 
-Kubernetes does not replace a StatefulSet's pod that never became ready, even after the template changed
-(kubernetes/kubernetes#67250). With OrderedReady the controller waits for that pod, and with OnDelete for the user. The
-documented solution is to delete the pod ("Forced rollback" in the manual). Errors of a pod with a previous template do
-not end the wait for the new one.
+Kubernetes does not replace a StatefulSet pod that never became ready, even after the template changes
+(kubernetes/kubernetes#67250). With OrderedReady the controller waits for that pod, and with OnDelete it waits for the
+user. The documented workaround is to delete the pod (see "Forced rollback" in the Kubernetes docs). Errors from pods
+with an outdated template do not abort the wait for their replacements.
 """
 
 from __future__ import annotations
@@ -18,13 +17,10 @@ TEMPLATE = "pod-template-hash"
 
 
 def find_stuck_pods(stateful_set: KubeObject, pods: Iterable[Pod]) -> tuple[Pod, ...]:
-    """Return the pods that must be deleted before Kubernetes applies the StatefulSet's new template to them.
+    """Return the pods that must be deleted before the StatefulSet's new template can take effect.
 
-    Kubernetes does not replace a StatefulSet's pod that never became ready, even after the template changed
-    (kubernetes/kubernetes#67250). With OrderedReady the controller waits for that pod, and with OnDelete for the user. The
-    documented solution is to delete the pod ("Forced rollback" in the manual).
-
-    Empty while the controller has not observed the newest template, and if the controller replaces the pods itself.
+    These are outdated pods that never became ready. The result is empty if the controller has not observed the latest
+    template yet, or if it will replace the pods itself.
     """
     spec = stateful_set.spec
     update = _newest_revision(stateful_set)
@@ -39,14 +35,14 @@ def find_stuck_pods(stateful_set: KubeObject, pods: Iterable[Pod]) -> tuple[Pod,
 
 
 def find_outdated_pods(stateful_sets: Iterable[KubeObject], pods: Sequence[Pod]) -> frozenset[str]:
-    """Return the uids of pods with a previous template of their workload. Their errors do not end the wait for the new one."""
+    """Return the UIDs of pods with an outdated template. Their errors should not abort the wait for new pods."""
     outdated = [pod for stateful_set in stateful_sets for pod in _select_outdated_in_set(stateful_set, pods)]
     by_deployment: dict[str, list[Pod]] = {}
     for pod in pods:
         if pod.owner.kind == "ReplicaSet" and TEMPLATE in pod.labels:
             by_deployment.setdefault(pod.owner.name.rpartition("-")[0], []).append(pod)
     for deployment_pods in by_deployment.values():
-        # ReplicaSets are not watched; the newest pod has the newest template
+        # ReplicaSets are not watched, so assume that the newest pod has the latest template.
         newest = max(deployment_pods, key=lambda pod: pod.created_at or 0.0)
         outdated += [pod for pod in deployment_pods if pod.labels[TEMPLATE] != newest.labels[TEMPLATE]]
     return frozenset(pod.uid for pod in outdated)
@@ -62,20 +58,23 @@ def _select_outdated_in_set(stateful_set: KubeObject, pods: Iterable[Pod]) -> li
 
 
 def is_backing_off(pod: Pod) -> bool:
-    """Whether a pod only waits for the kubelet's next attempt, which can take 5 minutes. Its controller creates a new
-    one at once if it is deleted. Pods with a running container are left out, because its work would be interrupted."""
+    """Return whether a pod is just waiting for the kubelet's next retry, which can take up to 5 minutes.
+
+    If such a pod is deleted, its controller replaces it immediately. Pods with a running container are excluded,
+    because deleting them would interrupt its work.
+    """
     if not pod.owner or pod.is_being_deleted or any("running" in status.part("state") for status in pod.all_statuses):
         return False
     return any(status.waiting.reason.endswith("BackOff") for status in pod.all_statuses)
 
 
 def may_fail_once_more(job: Workload) -> bool:
-    """Whether a Job goes on after one more failure. The deletion of its pod counts as one."""
+    """Return whether a Job can survive one more failure. Deleting its pod counts as a failure."""
     return job.status.number("failed") + 1 < job.spec.number("backoffLimit", default=6)
 
 
 def _newest_revision(stateful_set: KubeObject) -> str | None:
-    """Return the revision of the newest template, or None if its controller has not observed it."""
+    """Return the StatefulSet's latest revision, or None if the controller has not observed the latest template."""
     if stateful_set.status.number("observedGeneration") < stateful_set.meta.number("generation"):
         return None
     return stateful_set.status.text("updateRevision") or None

@@ -1,4 +1,4 @@
-"""Logs of a release's containers: read as evidence for the diagnosis, and reported as events."""
+"""Read the logs of a release's containers, both as evidence for the diagnosis and to report them as events."""
 
 from __future__ import annotations
 
@@ -18,14 +18,13 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 
 _LOG_LINES = 40
-#: seconds between two reads of the logs of running containers
-_READ_EVERY = 2.0
+#: Seconds between reads of the logs of running containers.
+_READ_INTERVAL_SECONDS = 2.0
 _NUMBERS = re.compile(r"[0-9a-f]{8,}|\d+")
 
 
 def count_overlap(before: tuple[str, ...], now: tuple[str, ...]) -> int:
-    """Return the number of first lines of `now` that are also the last lines of `before`, because the tail of a log was
-    read twice."""
+    """Return how many lines at the start of `now` repeat the end of `before`, given two successive tails of a log."""
     for length in range(min(len(before), len(now)), 0, -1):
         if before[-length:] == now[:length]:
             return length
@@ -33,10 +32,10 @@ def count_overlap(before: tuple[str, ...], now: tuple[str, ...]) -> int:
 
 
 class _EndedContainer(NamedTuple):
-    """A container whose log is to be read.
+    """A terminated container whose log needs to be read.
 
-    - `restarts`: the kubelet runs it again, so that this log is the previous one
-    - `failed`: it ended with an error of its own
+    - `restarts`: the kubelet is restarting it, so the relevant log is the previous one
+    - `failed`: it exited with an error, rather than being stopped along with its pod
     - `job`: the name of its Job, if this step started it
     """
 
@@ -49,24 +48,24 @@ class _EndedContainer(NamedTuple):
 
 @dataclass(slots=True)
 class ReleaseLogs:
-    """The logs of one release during its step."""
+    """Collects and reports the container logs of one release while its step is running."""
 
     objects: ReleaseObjects
-    #: errors of the release's Jobs over all attempts
+    #: The errors of the release's Jobs, across all attempts.
     job_errors: JobErrors = field(default_factory=JobErrors)
-    #: the last lines that were read, by ``namespace/pod/container``
+    #: The most recently read lines, keyed by ``namespace/pod/container``.
     _reported: dict[str, tuple[str, ...]] = field(default_factory=dict)
-    #: log lines that were reported as the cause of a problem, without their numbers
+    #: The log lines already reported as the cause of a problem, with numbers normalized.
     _causes: set[str] = field(default_factory=set)
-    #: the last line of a Job that waits for the ledger
+    #: The last line logged by a Job that is waiting for the ledger.
     _progress: str = ""
     _followed_at: float = float("-inf")
 
     async def fetch(self, snapshot: ClusterSnapshot) -> bool:
-        """Read the logs of this release's containers. Return True if there is new evidence.
+        """Read the logs of the release's containers, and return whether there is new evidence of a failure.
 
-        Failed containers are read once per restart. In Jobs successful ones are read too, because their pods are
-        deleted. Running ones are read while a user watches the step.
+        Failed containers are read once per restart. Successful Job containers are read too, because their pods get
+        deleted. Running containers are read while a user is watching the step.
         """
         await self._follow_running(snapshot)
         ctx = self.objects.ctx
@@ -76,7 +75,7 @@ class ReleaseLogs:
             source = f"{container.pod.namespace}/{container.pod.name}/{container.name}"
             lines = await self._read(container.pod, container.name, previous=container.restarts)
             if container.failed and not container.restarts and await self._has_restarted(container):
-                # that was the log of the new attempt, which does not tell why the first one failed
+                # That log came from the new attempt, so it does not show why the first one failed.
                 lines = await self._read(container.pod, container.name, previous=True)
             if lines and container.failed:
                 ctx.failure_logs.setdefault(cluster, {})[source] = lines
@@ -87,7 +86,7 @@ class ReleaseLogs:
         return any(container.failed for container in ended_containers)
 
     def _find_ended_containers(self, snapshot: ClusterSnapshot) -> list[_EndedContainer]:
-        """Return the containers that have ended since the last call, and whose logs matter."""
+        """Return the relevant containers that have terminated since the last call."""
         fetched = self.objects.ctx.fetched_logs
         own_workloads = self.objects.own_workloads(hooks=True)
         watched_workloads = own_workloads | self.objects.needed_workloads(partly=True)
@@ -98,22 +97,22 @@ class ReleaseLogs:
             for status in pod.all_statuses:
                 end = status.terminated or status.last_terminated
                 key = (pod.uid, status.name, status.restarts)
-                # a program that was ended together with its pod does not explain the failure
+                # A container that was killed along with its pod does not explain the failure.
                 failed = end.exit_code != 0 and not pod.is_being_deleted
-                matters = is_own_job or (failed and workload in watched_workloads)
-                if end and matters and key not in fetched:
+                is_relevant = is_own_job or (failed and workload in watched_workloads)
+                if end and is_relevant and key not in fetched:
                     fetched.add(key)
                     job = workload.name if is_own_job else None
                     ended_containers.append(_EndedContainer(pod, status.name, not status.terminated, failed, job))
         return ended_containers
 
     async def _follow_running(self, snapshot: ClusterSnapshot) -> None:
-        """Report the output of running containers while a user watches this step, and what a long Job waits for."""
+        """Report the progress of long-running Jobs and, if a user is watching this step, all container output."""
         step = self.objects.step
         control = self.objects.ctx.control
         now = asyncio.get_running_loop().time()
         is_watched = control is not None and control.watched == step.id
-        if not (is_watched or step.waits_up_to) or now - self._followed_at < _READ_EVERY:
+        if not (is_watched or step.waits_up_to) or now - self._followed_at < _READ_INTERVAL_SECONDS:
             return
         self._followed_at = now
         own_workloads = self.objects.own_workloads(hooks=True)
@@ -134,7 +133,10 @@ class ReleaseLogs:
                 self.objects.ctx.notify(step, remove_escape_codes(lines[-1]), code="job-progress")
 
     async def _has_restarted(self, container: _EndedContainer) -> bool:
-        """Whether a container that had ended runs again. A kubelet restarts it at once after its first failure."""
+        """Return whether a terminated container is running again.
+
+        The kubelet restarts it immediately after its first failure.
+        """
         try:
             pod = Pod(
                 await self.objects.access.client.get(
@@ -150,10 +152,10 @@ class ReleaseLogs:
         try:
             return await client.logs(str(pod.namespace), pod.name, container, previous=previous, tail=_LOG_LINES)
         except ApiError:
-            return ()  # logs are optional evidence
+            return ()  # the diagnosis also works without logs
 
     def report_failure(self, snapshot: ClusterSnapshot, finding: Finding) -> None:
-        """Report the logs behind a permanent problem as events, because the pods may be gone already."""
+        """Emit the logs related to a terminal finding as events, because the pods may soon be gone."""
         if finding.kind == "Job":
             prefix = f"{finding.namespace}/{finding.name}-"
         elif finding.kind == "Pod":
@@ -165,16 +167,16 @@ class ReleaseLogs:
                 self._report(source, lines, "problem")
 
     def _report(self, source: str, lines: tuple[str, ...], content_kind: Literal["problem", "output"]) -> None:
-        """Report the new lines of a log, which is read repeatedly."""
-        former_lines = self._reported.get(source, ())
-        if former_lines == lines:
+        """Emit the lines of a log that have not been reported yet."""
+        previous_lines = self._reported.get(source, ())
+        if previous_lines == lines:
             return
         self._reported[source] = lines
-        new_lines = lines[count_overlap(former_lines, lines) :]
+        new_lines = lines[count_overlap(previous_lines, lines) :]
         error_lines = set(select_error_lines(new_lines)) if content_kind == "problem" else set()
         step = self.objects.step
         for line in map(remove_escape_codes, new_lines):
-            line_without_numbers = _NUMBERS.sub("0", line)  # a retry repeats its error with other times and ports
+            line_without_numbers = _NUMBERS.sub("0", line)  # retries differ only in times and ports
             is_cause = line.rstrip() in error_lines and line_without_numbers not in self._causes
             if is_cause:
                 self._causes.add(line_without_numbers)

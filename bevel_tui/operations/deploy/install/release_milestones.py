@@ -1,4 +1,4 @@
-"""Parts of a release that other steps wait for instead of its end (`StepNeed`). Each is reported as soon as it exists.
+"""Report a release's milestones (`StepNeed`), which let dependent steps start before the release has finished.
 
 Objects that existed before the installation do not count, because the release's Jobs may still change them.
 """
@@ -14,36 +14,36 @@ from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, StepNeed
 
-#: returns the last observed state of an object, or None
+#: A function that returns the last observed state of an object, or None.
 Find = Callable[[ObjectRef], KubeObject | None]
 
 
 @dataclass(slots=True)
 class ReleaseParts:
-    """Reports the `wanted` parts of one release to the scheduler."""
+    """Tells the scheduler when a release reaches each of the `wanted` milestones."""
 
     wanted: tuple[StepNeed, ...] = ()
     hold: TaskHold | None = None
-    #: data keys that are added after the creation of the object
+    #: The data keys that are added to an object after it has been created.
     later: Mapping[ObjectRef, tuple[str, ...]] = field(default_factory=dict)
-    _former: frozenset[str] = field(default_factory=frozenset)
+    _preexisting_uids: frozenset[str] = field(default_factory=frozenset)
 
     @property
     def objects(self) -> frozenset[ObjectRef]:
-        """The objects to watch."""
+        """The objects that the milestones depend on, which must be watched."""
         return frozenset(ref for need in self.wanted for ref in need.objects)
 
     def remember(self, find: Find) -> None:
-        """Record the objects that existed before this installation."""
+        """Record which objects already exist, so that they do not count as created by this installation."""
         existing_objects = [find(ref) for need in self.wanted if need.until == "made" for ref in need.objects]
-        self._former = frozenset(obj.uid for obj in existing_objects if obj is not None)
+        self._preexisting_uids = frozenset(obj.uid for obj in existing_objects if obj is not None)
 
     def reached(self, moment: Literal["begun", "applied"]) -> None:
-        """Report that the installation begins, or that Helm has finished."""
+        """Report that the installation has started ("begun") or that Helm has finished ("applied")."""
         self._report_needs(need for need in self.wanted if need.until == moment)
 
     def report_existing(self, find: Find) -> None:
-        """Report the parts that exist now."""
+        """Report the milestones whose objects now exist or are ready."""
         self._report_needs(
             need for need in self.wanted if need.until in ("made", "ready") and self._is_reached(need, find)
         )
@@ -55,7 +55,7 @@ class ReleaseParts:
                 return False
             if set(self.later.get(ref, ())) - set(existing_object.data):
                 return False
-            if need.until == "made" and existing_object.uid in self._former:
+            if need.until == "made" and existing_object.uid in self._preexisting_uids:
                 return False
             if need.until == "ready" and judge_readiness(ref.kind, existing_object).state != "ready":
                 return False

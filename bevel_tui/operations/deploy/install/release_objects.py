@@ -1,4 +1,4 @@
-"""The objects of one release, and of the releases that it needs, as the watches report them."""
+"""A live view of a release's objects and those of its dependencies, backed by watches."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_or_stop
 
-_ALWAYS = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim")
-_PRODUCED = ("Secret", "ConfigMap")
+_ALWAYS_WATCHED_KINDS = ("Pod", "Event", "Job", "StatefulSet", "PersistentVolumeClaim")
+_PRODUCED_KINDS = ("Secret", "ConfigMap")
 
 
 class RenderedObject(NamedTuple):
-    """An object of a release's manifest."""
+    """Identifies an object in a release's manifest."""
 
     namespace: str | None
     kind: str
@@ -30,12 +30,12 @@ class RenderedObject(NamedTuple):
 
 
 def awaited_objects(step: ReleaseStep, refs: Iterable[ObjectRef]) -> tuple[ObjectRef, ...]:
-    """Return the objects of a release to wait for, and those of earlier releases that its step also waits for."""
+    """Return the objects that a release step waits for, including any that belong to earlier releases."""
     return (*(ref for ref in refs if ref not in step.later), *step.awaits)
 
 
 def find_workload(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) -> RenderedObject:
-    """Return the rendered object to which an object belongs."""
+    """Return the object in the manifest that owns `obj`, such as a pod's StatefulSet."""
     return RenderedObject(obj.namespace, *workload_of(snapshot, obj, kind))
 
 
@@ -45,28 +45,31 @@ def _list_watched_kinds(refs: Iterable[ObjectRef], *, is_namespaced: bool) -> se
 
 @dataclass(slots=True)
 class ReleaseObjects:
-    """`targets` are the release's objects without hooks, `hooks` the objects of its hooks. Both are in its namespace,
-    except cluster-scoped ones."""
+    """The watched objects of one release.
+
+    `targets` are the release's regular objects, and `hooks` are the objects of its hooks. All of them are either
+    cluster-scoped or in the release's namespace.
+    """
 
     ctx: RunContext
     step: ReleaseStep
     targets: tuple[ObjectRef, ...] = ()
     hooks: tuple[ObjectRef, ...] = ()
-    #: uids of Jobs and Pods from before this step, whose failures are ignored
+    #: The UIDs of Jobs and pods that existed before this step. Their failures are ignored.
     history: frozenset[str] = frozenset()
     _needed: dict[bool, frozenset[RenderedObject]] = field(default_factory=dict)
-    #: the namespaces of needed releases
+    #: The caches for the other namespaces that the release's dependencies are in.
     _other_caches: tuple[ObjectCache, ...] = ()
 
     @classmethod
     def of(cls, ctx: RunContext, step: ReleaseStep) -> ReleaseObjects:
-        """Return the objects that the plan expects of `step`."""
+        """Create a view of the objects that the plan expects `step` to create."""
         targets = awaited_objects(step, list_rendered(step, with_hooks=False))
         return cls(ctx, step, targets, tuple(item.ref for item in step.expects if item.hook))
 
     @property
     def access(self) -> ConnectedCluster:
-        """The release's cluster."""
+        """The connection to the release's cluster."""
         return self.ctx.access(self.step)
 
     def _get_cache(self, namespace: str | None) -> ObjectCache:
@@ -74,27 +77,27 @@ class ReleaseObjects:
 
     @property
     def object_cache(self) -> ObjectCache:
-        """The watched objects in the release's namespace."""
+        """The cache of watched objects in the release's namespace."""
         return self._get_cache(self.step.namespace)
 
     @property
     def cluster_cache(self) -> ObjectCache:
-        """The watched cluster-scoped objects."""
+        """The cache of watched cluster-scoped objects."""
         return self._get_cache(None)
 
     async def follow(self, parts: Iterable[ObjectRef] = ()) -> None:
-        """Start the watches, and return when the existing objects are known. Raises ApiError (403...).
+        """Start the watches and wait for the initial listing. Raises ApiError, for example on a 403.
 
-        `parts` are objects that other steps wait for.
+        `parts` are additional objects to watch because other steps are waiting for them.
         """
         parts = tuple(parts)
         kinds = _list_watched_kinds((*self.targets, *self.hooks), is_namespaced=True)
-        kinds |= {product.ref.kind for product in self.step.produces}.intersection(_PRODUCED)
+        kinds |= {product.ref.kind for product in self.step.produces}.intersection(_PRODUCED_KINDS)
         cluster_kinds = _list_watched_kinds(self.targets, is_namespaced=False)
         has_claims = any(ref.kind in {"StatefulSet", "PersistentVolumeClaim"} for ref in self.targets)
         needs_classes = has_claims or any(ref.kind == "StorageClass" for ref in parts)
         await gather_or_stop(
-            self.object_cache.follow((*_ALWAYS, *kinds, *(ref.kind for ref in parts if ref.namespace))),
+            self.object_cache.follow((*_ALWAYS_WATCHED_KINDS, *kinds, *(ref.kind for ref in parts if ref.namespace))),
             self.cluster_cache.follow((*cluster_kinds, "StorageClass") if needs_classes else cluster_kinds),
         )
         for object_cache, needed_kinds in ((self.object_cache, kinds), (self.cluster_cache, cluster_kinds)):
@@ -103,7 +106,7 @@ class ReleaseObjects:
                     raise object_cache.errors[kind]
 
     def check_watches(self) -> None:
-        """Raise ApiError if a watch has failed, unless its objects are optional evidence."""
+        """Raise ApiError if a watch has failed. A 403 is ignored for kinds that are only watched for the diagnosis."""
         needed_kinds = {ref.kind for ref in self.targets if has_readiness_rule(ref.kind)}
         for object_cache in (self.object_cache, self.cluster_cache):
             for kind, error in object_cache.errors.items():
@@ -111,34 +114,34 @@ class ReleaseObjects:
                     raise error
 
     def remember_history(self) -> None:
-        """Record the existing Jobs and Pods as history. Call this before changes."""
+        """Record the existing Jobs and pods in `history`. Call this before making any changes."""
         existing = self.object_cache.objects()
         self.history = frozenset(KubeObject(obj).uid for kind in ("Job", "Pod") for obj in existing.get(kind, ()))
 
     def list_pods(self) -> list[Pod]:
-        """Return the pods of the release's namespace."""
+        """Return the pods in the release's namespace."""
         return [Pod(pod) for pod in self.object_cache.objects().get("Pod", ())]
 
     def find(self, ref: ObjectRef) -> KubeObject | None:
-        """Return the last observed state of an object, or None."""
+        """Return the last observed state of an object, or None if it has not been seen."""
         cache = self.cluster_cache if ref.namespace is None else self.object_cache
         return KubeObject.maybe(cache.get(ref.kind, ref.name))
 
     def take_snapshot(self) -> ClusterSnapshot:
-        """Return all watched objects, and the logs of failed containers."""
+        """Return a snapshot of all watched objects and the logs of failed containers."""
         object_caches = (self.object_cache, self.cluster_cache, *self._other_caches)
         log_lines = self.ctx.failure_logs.get(self.step.cluster, {})
         return self.ctx.tools.watcher.snapshot(self.step.cluster, object_caches, log_lines)
 
     def own_workloads(self, *, hooks: bool) -> frozenset[RenderedObject]:
-        """Return the objects of this release, with or without those of its hooks."""
+        """Return the release's objects, including those of its hooks if `hooks` is set."""
         refs = (*self.targets, *self.hooks) if hooks else self.targets
         return frozenset(RenderedObject(ref.namespace, ref.kind, ref.name) for ref in refs)
 
     def needed_workloads(self, *, partly: bool) -> frozenset[RenderedObject]:
-        """Return the objects of the releases in this cluster that this one needs.
+        """Return the objects of the releases in this cluster that this release depends on.
 
-        With `partly`, this includes releases of which it needed only a part, and whose failure may not affect it.
+        With `partly`, also include releases that it only needed a milestone from, whose failure may not affect it.
         """
         if partly not in self._needed:
             refs = {item.ref for step in self._needed_releases(partly) for item in step.expects if not item.hook}
@@ -156,7 +159,7 @@ class ReleaseObjects:
         return [step for step in select_releases(steps) if step.id in needed_ids]
 
     async def watch_needed_releases(self) -> None:
-        """Watch the pods of needed releases in other namespaces, if permitted. Repeated calls have no effect."""
+        """Watch the pods of dependencies in other namespaces, if permitted. Repeated calls have no effect."""
         if self._other_caches:
             return
         namespaces = {name for name, _, _ in self.needed_workloads(partly=True) if name} - {self.step.namespace}
@@ -164,11 +167,11 @@ class ReleaseObjects:
         await gather_or_stop(*(cache.follow(("Pod", "Event", "StatefulSet")) for cache in self._other_caches))
 
     def find_missing_products(self) -> tuple[ObjectRef, ...]:
-        """Return the Secrets and ConfigMaps that the release's Jobs have not created, or not completely."""
+        """Return the Secrets and ConfigMaps that the release's Jobs have not created yet or have left incomplete."""
         return tuple(
             product.ref
             for product in self.step.produces
-            if product.ref.kind in _PRODUCED
+            if product.ref.kind in _PRODUCED_KINDS
             and product.ref.namespace == self.step.namespace
             and product.ref.kind not in self.object_cache.errors
             and not is_complete(product, self.object_cache.get(product.ref.kind, product.ref.name))

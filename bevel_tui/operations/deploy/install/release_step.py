@@ -1,7 +1,7 @@
-"""Installation of one release, and the wait until it is ready.
+"""Install one release and wait until it is ready.
 
-Helm only applies the objects; bevel-tui observes their state in the cluster. It also watches while Helm runs hooks, so
-that a hook that cannot succeed ends the step before Helm's timeout.
+Helm only applies the objects, and bevel-tui watches their state in the cluster. It also watches while Helm runs hooks,
+so that a hook that cannot succeed fails the step without waiting for Helm's timeout.
 """
 
 from __future__ import annotations
@@ -34,22 +34,25 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import helm
 
-#: seconds of the step's timeout that are not passed to Helm as the timeout for hooks
-_MARGIN = 10.0
-#: seconds added to Helm's timeout if the user may extend the step's timeout, so that the step's own deadline applies
-_EXTENDABLE = 86400.0
-#: seconds for hooks in a step without a timeout
+#: Helm's hook timeout is this many seconds shorter than the time left for the step.
+_TIMEOUT_MARGIN_SECONDS = 10.0
+#: Seconds added to Helm's timeout if the user can extend the step, so that only the step's own deadline applies.
+_TIMEOUT_EXTENSION_SECONDS = 86400.0
+#: The hook timeout, in seconds, for a step that has no timeout.
 _HOOK_TIMEOUT = 900
-#: seconds between two reads of a log
-_AGAIN = 1.0
+#: Seconds between reads of a restarted node's log.
+_POLL_INTERVAL_SECONDS = 1.0
 
 
 async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: float | None) -> Result:
-    """Carry out the decision and wait until the release is ready. `budget` is in seconds. Raises ApiError or BevelError."""
+    """Apply the release's decision and wait until it is ready.
+
+    `budget` is in seconds. Raises ApiError or BevelError.
+    """
     deadline = None if budget is None else asyncio.get_running_loop().time() + budget
     decision = _decide_with_files(ctx, step, ctx.decisions[step.id])
     if decision.action == "refuse":
-        return _refusal_result(ctx, step, decision)
+        return _describe_refusal(ctx, step, decision)
     ledger_result = await take_ledger(ctx, step) or await resume_ledger(ctx, step)
     if ledger_result:
         return ledger_result
@@ -60,18 +63,20 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
         waiting.parts = ReleaseParts(tuple(ctx.schedule.parts.get(step.id, ())), hold, later)
         waiting.parts.reached("begun")
     await waiting.follow()
-    if decision.action != "none" and (failure := await _install(ctx, step, decision, waiting, deadline)):
-        return failure
+    if decision.action != "none":
+        failure = await _install(ctx, step, decision, waiting, deadline)
+        if failure:
+            return failure
     hold.release()
     waiting.parts.reached("applied")
     unfinished = await waiting.until()
     if unfinished is None and decision.action != "none" and step.id in ctx.schedule.in_turn:
-        unfinished = await _wait_for_return(ctx, step, waiting)
+        unfinished = await _wait_for_rejoin(ctx, step, waiting)
     return unfinished or Result("unchanged" if decision.action == "none" else "ok")
 
 
 def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Decision:
-    """Return the decision, made again if followed files have changed in this run."""
+    """Return the decision, upgrading an otherwise unchanged release if its tracked files changed during this run."""
     if decision.action != "none" or decision.digest is not None or decision.located is None:
         return decision
     if ctx.handoffs.followed_files(step.id) == decision.files:
@@ -83,9 +88,9 @@ def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -
 async def _install(
     ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, deadline: float | None
 ) -> Result | None:
-    """Let Helm install, upgrade or repair the release. Return None if it succeeds, else the result of the step."""
+    """Install, upgrade or repair the release with Helm. Return None on success, or the step's result otherwise."""
     if not await wait_for_names(ctx, step):
-        return Result("cancelled", "stopped while waiting for names to resolve inside the cluster")
+        return Result("cancelled", "stopped while waiting for hostnames to resolve inside the cluster")
     unfinished = await wait_for_turn(ctx, step)
     if unfinished is not None:
         return unfinished
@@ -106,46 +111,50 @@ async def _install(
 
 
 def _choose_hook_timeout(deadline: float | None, *, extendable: bool) -> int:
-    """Return the seconds that Helm may wait for hooks."""
+    """Return Helm's timeout for hooks, in seconds."""
     if deadline is None:
         return _HOOK_TIMEOUT
-    seconds_left = deadline - asyncio.get_running_loop().time() - _MARGIN
+    seconds_left = deadline - asyncio.get_running_loop().time() - _TIMEOUT_MARGIN_SECONDS
     if extendable:
-        seconds_left += _EXTENDABLE
+        seconds_left += _TIMEOUT_EXTENSION_SECONDS
     return max(10, int(seconds_left))
 
 
-def _refusal_result(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Result:
+def _describe_refusal(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Result:
     context = ctx.access(step).context
     message = f"bevel-tui will not change release {step.namespace}/{step.release}: {decision.cause}."
     if decision.repair is not TABLE["unknown", "none"]:
         return Result.failed(message, "Change the preset as shown, then run the same command again.")
     return Result.failed(
         message,
-        f"Check the release status: {helm(context, step.namespace)} status {step.release}; "
-        "after ten minutes, bevel-tui treats a pending operation as interrupted.",
+        "After ten minutes, bevel-tui treats a pending operation as interrupted. "
+        f"Check the release status: {helm(context, step.namespace)} status {step.release}",
     )
 
 
-async def _wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait) -> Result | None:
-    """Wait until a restarted node takes part in consensus, or a peer has started. Its pod is ready long before that."""
+async def _wait_for_rejoin(ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait) -> Result | None:
+    """Wait until a restarted node has rejoined consensus or, for a peer, has started up.
+
+    Pod readiness is not enough, because the pod becomes ready long before that.
+    """
     is_voter = find_consensus_container(step.chart) is not None
-    goal = "take part in consensus" if is_voter else "endorse transactions"
+    goal = "participate in consensus" if is_voter else "endorse transactions"
     sets = list_consensus_sets(step) or list_rendered(step, "StatefulSet")
     node = NodePods.of_release(ctx.access(step), ctx.network, step, sets)
     loop = asyncio.get_running_loop()
-    began = loop.time()
+    started = loop.time()
     is_reported = False
     while is_voter or find_endorser(step.chart) is not None:
-        # the step itself does not wait for these; they are read first, so that the list has their new pods
+        # The step does not otherwise wait for these StatefulSets. Read them first, so that the pod list includes their
+        # new pods.
         unready = await ctx.evaluate(lambda now: _list_unready_pods(now.running, step, sets))
-        silent = await _list_silent_pods(node, waiting.objects.history, began, unready)
-        if not silent:
+        starting = await _list_starting_pods(node, waiting.objects.history, started, unready)
+        if not starting:
             break
         if not is_reported:
-            ctx.report_wait(step, *(f"Pod {name} to {goal} again" for name in silent))
+            ctx.report_wait(step, *(f"Pod {name} to {goal} again" for name in starting))
             is_reported = True
-        if await ctx.cancel.pause(_AGAIN):
+        if await ctx.cancel.pause(_POLL_INTERVAL_SECONDS):
             return STOPPED_WAIT
         unfinished = await waiting.until()
         if unfinished:
@@ -155,11 +164,13 @@ async def _wait_for_return(ctx: RunContext, step: ReleaseStep, waiting: ReleaseW
     return None
 
 
-async def _list_silent_pods(node: NodePods, old_uids: frozenset[str], began: float, unready: list[str]) -> list[str]:
-    """Return the `unready` pods, or else the new ones that do not work yet."""
-    # list the pods again, because the watch of pods can be later than that of StatefulSets
+async def _list_starting_pods(
+    node: NodePods, old_uids: frozenset[str], started: float, unready: list[str]
+) -> list[str]:
+    """Return the `unready` pods if there are any, or else the new pods that are not working yet."""
+    # List the pods directly, because the pod watch can lag behind the StatefulSet watch.
     new_pods = [pod for pod in map(Pod, await read_pods(node)) if pod.uid not in old_uids]
-    waited = asyncio.get_running_loop().time() - began
+    waited = asyncio.get_running_loop().time() - started
     return unready or [pod.name for pod in new_pods if await judge_pod(node, pod, waited) != "working"]
 
 

@@ -1,8 +1,8 @@
-"""Test rendering: one release of every chart is rendered before any change, so that errors in charts are found early.
+"""Render one release of every chart before making any change, to catch chart errors early.
 
-Only the first release of each chart is rendered, because each needs a Helm process. Placeholders are not rendered, because
-they are generated from the same values. A release is skipped if its values are only known during the run (addresses of
-gateways, output of Jobs).
+Only the first release of each chart is rendered, because each rendering starts a Helm process. Placeholder charts are
+skipped, because they are generated from the same values. So are releases whose values only become known during the run,
+such as gateway addresses or Job output.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from bevel_tui.tasks import gather_all
 
 
 async def render_each_chart(proposal: Proposal, tools: StepTools) -> dict[str, str | None]:
-    """Render one release of each chart, and return the result of `render_releases`.
+    """Render one release of each chart, and return the manifests as `render_releases` does.
 
-    Raises BevelError(CHART_RENDER) with Helm's message, and the errors of `ChartProvider.prepare`.
+    Raises BevelError(CHART_RENDER) with Helm's message, or any error from `ChartProvider.prepare`.
     """
     first: dict[str, ReleaseStep] = {}
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -31,7 +31,7 @@ async def render_each_chart(proposal: Proposal, tools: StepTools) -> dict[str, s
 
 
 async def render_releases(tools: StepTools, steps: Iterable[ReleaseStep]) -> dict[str, str | None]:
-    """Return the manifests of releases by their ids; None if their values are not known yet. Raises BevelError."""
+    """Return each release's manifest by step ID, or None where its values are not known yet. Raises BevelError."""
     bound = asyncio.Semaphore(tools.options.helm_processes)
 
     async def render(step: ReleaseStep) -> tuple[str, str | None]:

@@ -1,8 +1,8 @@
-"""Let a leader forget the blocks that a returning node has lost.
+"""Reset the Raft leader's state before a node that has lost blocks rejoins.
 
-In Raft, the leader remembers which blocks each node has. A node that returns with an empty volume, or with an older copy,
-cannot follow such a leader and ends with an error each time. A leader that has started since then asks the node for its
-blocks. So the other nodes are restarted, one at a time, before the node returns. While most nodes run, this only delays
+A Raft leader remembers which blocks each node has. A node that comes back with an empty volume or an older copy cannot
+follow that leader, and crashes every time it starts. A newly started leader asks the node which blocks it has, so the
+other nodes are restarted one at a time before the node rejoins. As long as a majority is running, this only delays
 transactions.
 """
 
@@ -20,36 +20,42 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
-#: seconds until a restarted node must take part again
-_PATIENCE = 300.0
+#: How long a restarted node may take to rejoin consensus.
+_REJOIN_TIMEOUT_SECONDS = 300.0
 
 
 async def restart_other_nodes(ctx: RunContext, nodes: ForgetfulNodes, step: ReleaseStep) -> Result | None:
-    """Restart the other nodes before `step` returns, once in a run. Return None if it may return. Raises ApiError."""
+    """Restart the other nodes, at most once per run, before the node of `step` rejoins. Raises ApiError.
+
+    Return None if the step can proceed, or its result otherwise.
+    """
     if not _is_returning(nodes, step):
         return None
     async with ctx.schedule.leader_reset:
         if ctx.schedule.is_leader_reset:
             return None
         names = ", ".join(node.release for node in nodes.returning)
-        foreign_names = [node.release for node in nodes.others if not node.managed]
-        if foreign_names:
+        unmanaged_names = [node.release for node in nodes.others if not node.managed]
+        if unmanaged_names:
             text = (
-                f"{names} lost blocks that the leader expects. Ask the other operators to restart "
-                f"{', '.join(foreign_names)}, one at a time, if {names} stops with an error."
+                f"{names} lost blocks that the Raft leader expects it to have. If it crashes, ask the other "
+                f"operators to restart {', '.join(unmanaged_names)}, one at a time."
             )
             ctx.warn(step, text)
         for other_node in nodes.others:
-            if other_node.managed and (ended := await _restart_node(ctx, step, other_node, names)) is not None:
-                return ended
+            if not other_node.managed:
+                continue
+            failure = await _restart_node(ctx, step, other_node, names)
+            if failure is not None:
+                return failure
         ctx.schedule.is_leader_reset = True
-        for crashed in nodes.crashed:  # it would wait for minutes until its next start
+        for crashed in nodes.crashed:  # otherwise it would stay in back-off for minutes
             await delete_pods(ctx.access(crashed), await read_pods(_find_pods(ctx, crashed)))
     return None
 
 
 def _is_returning(nodes: ForgetfulNodes, step: ReleaseStep) -> bool:
-    """Whether the release is one of the returning nodes, or stores its result in one."""
+    """Return whether the release is one of the rejoining nodes or stores its result in one of them."""
     sets = {ref for node in nodes.returning if node.cluster == step.cluster for ref in list_consensus_sets(node)}
     return step in nodes.returning or not sets.isdisjoint(step.stores_in)
 
@@ -59,20 +65,20 @@ def _find_pods(ctx: RunContext, step: ReleaseStep) -> NodePods:
 
 
 async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseStep, names: str) -> Result | None:
-    """Restart a node and wait until it takes part in consensus again."""
+    """Restart a node and wait until it has rejoined consensus."""
     node = _find_pods(ctx, other_node)
     pods = await read_pods(node)
     if not pods:
         return None
-    text = f"bevel-tui is restarting {node.name} so that no leader expects the blocks that {names} lost."
+    text = f"Restarting {node.name} so that the Raft leader no longer expects the blocks that {names} lost."
     ctx.emit(Notice(step=step.id, cluster=other_node.cluster, text=text))
-    former_uids = await delete_pods(node.access, pods)
+    previous_uids = await delete_pods(node.access, pods)
     pod_names = [pod.name for pod in map(Pod, pods)]
     ctx.report_wait(
-        step, *(f"Pod {name} in {other_node.cluster} to take part in consensus again" for name in pod_names)
+        step, *(f"Pod {name} in {other_node.cluster} to participate in consensus again" for name in pod_names)
     )
     try:
-        await ctx.cancel.unless_stopped(wait_until_working(node, _PATIENCE, former_uids))
+        await ctx.cancel.unless_stopped(wait_until_working(node, _REJOIN_TIMEOUT_SECONDS, previous_uids))
     except BevelError:
         return Result.failed(
             f"{node.name} has not participated in consensus since it restarted, so {names} cannot rejoin",

@@ -1,7 +1,8 @@
-"""Restart the validators of a ledger that stays stopped after this run has brought its missing validators back.
+"""Restart the validators if the ledger is still halted after this run has restored the missing ones.
 
-The Job that admits validators needs blocks, so it cannot wait for the checks, which end grown timeouts in all other cases
-(`operations.deploy.probe.grown_rounds`). The run itself knows that the quorum was lost.
+Normally the final checks reset round timeouts that have grown during an outage
+(`operations.deploy.probe.grown_rounds`). That is too late for the Job that admits validators, which needs new blocks.
+In this case, the run already knows that quorum was lost.
 """
 
 from __future__ import annotations
@@ -22,12 +23,15 @@ from bevel_tui.tasks import gather_all
 
 
 async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
-    """Restart the validators if `step` is the first to need blocks from returned ones. Returns a result if the user stops the run.
+    """Restart the validators if `step` is the first that needs blocks after lost validators were restored.
 
-    Raises ApiError.
+    Return the step's result if the user stops the run, or None otherwise. Raises ApiError.
     """
     describe_timers = platform(ctx.network.platform.type).checks().round_timers
-    if describe_timers is None or step.release != (timers := describe_timers(ctx.network)).release:
+    if describe_timers is None:
+        return None
+    timers = describe_timers(ctx.network)
+    if step.release != timers.release:
         return None
     validators = list_validators(ctx)
     returned = [node for node in validators if node.managed and not ctx.decisions[node.id].records]
@@ -41,10 +45,14 @@ async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
     if not had_lost_quorum or await wait_until(ctx, has_blocks, timers.pause):
         return None
     await restart_validators(ctx, step, validators, has_blocks)
-    return Result("cancelled", "stopped while the ledger made no blocks") if ctx.cancel.stopping.is_set() else None
+    return (
+        Result("cancelled", "stopped while waiting for the ledger to produce blocks")
+        if ctx.cancel.stopping.is_set()
+        else None
+    )
 
 
 async def _is_working(ctx: RunContext, validator: ReleaseStep) -> bool:
-    """A validator that has just started only works when it has got or made a block."""
+    """Return whether a newly started validator has received or produced a block."""
     node = describe_validator(ctx, validator)
     return "working" in [await judge_pod(node, pod, waited=0.0) for pod in await read_pods(node)]

@@ -1,14 +1,14 @@
-"""Waits for objects that are still being deleted when a run starts.
+"""Wait for objects that are still being deleted when a run starts.
 
-After a removal, namespaces still end their pods, and gateways' Services wait until the provider removes their load
-balancer. Objects that are applied to a namespace in deletion disappear with it, so the run waits.
+After a removal, namespaces may still be terminating their pods, and a gateway's Service lingers until the provider has
+removed its load balancer. Anything applied to a terminating namespace would be deleted along with it, so the run waits.
 
-The API server can miss the deletion of a CustomResourceDefinition, whose objects it deletes first. While its storage for a
-kind is still starting ("storage is (re)initializing", common on a busy machine for unused kinds), the first attempt fails.
-The second attempt reads an outdated copy and meets a conflict. It expects to be called again, but a change of the condition
-alone does not trigger that. The API server then retries only with its next full check, every five minutes [kubernetes:
-apiextensions-apiserver/pkg/controller/finalizer/crd_finalizer.go, seen with 1.34]. Any other change of the object
-triggers the next attempt at once.
+Deleting a CustomResourceDefinition can also stall. The API server deletes the definition's objects first, and that
+fails if the storage for the kind is still starting ("storage is (re)initializing", which is common for unused kinds on
+a busy machine). The second attempt reads a stale copy and hits a conflict. The controller expects to be called again,
+but a change to the condition alone does not requeue it, so it only retries at the next resync, every five minutes
+[kubernetes: apiextensions-apiserver/pkg/controller/finalizer/crd_finalizer.go, seen with 1.34]. Any other change to the
+object triggers a retry immediately.
 """
 
 from __future__ import annotations
@@ -34,14 +34,14 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all, run_tasks
 
-#: seconds that a run waits for the deletion of a namespace; its pods may take 30 s to end
+#: Seconds to wait for a namespace to be deleted. Its pods may take 30 s to terminate.
 PATIENCE = 60.0
-#: seconds until the first change that triggers an attempt, and between two such changes
-_REMIND_AFTER = 5.0
+#: Seconds before each annotation update that triggers another deletion attempt.
+_RETRIGGER_INTERVAL_SECONDS = 5.0
 
 
 async def wait_for_namespaces(run: Run, steps: Iterable[NamespaceStep]) -> None:
-    """Wait until these namespaces are gone, or their deletion is blocked."""
+    """Wait until the steps' namespaces are gone or their deletion is blocked."""
     await gather_all(_wait_for_namespace(run, step) for step in steps)
 
 
@@ -50,14 +50,14 @@ async def _wait_for_namespace(run: Run, step: NamespaceStep) -> None:
     ref = ObjectRef("v1", "Namespace", str(step.namespace))
     text = f"Namespace {step.namespace} is still being deleted. The run will start when the deletion is complete."
     run.emit(Notice(cluster=step.cluster, step=step.id, text=text))
-    with contextlib.suppress(ApiError):  # a user who may not watch namespaces does not wait for them
+    with contextlib.suppress(ApiError):  # skip the wait if the user is not allowed to watch namespaces
         await run.cancel.unless_stopped(until_gone(client, ref, is_deletion_blocked), PATIENCE)
 
 
 async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, cache: ObjectCache, *, repaired: bool) -> None:
-    """Wait until those objects of a release that are being deleted are gone. Raises ApiError.
+    """Wait until a release's terminating objects are gone. Raises ApiError.
 
-    `repaired` means that some of them may be of kinds that are not watched.
+    Set `repaired` when repairing the release, to also look for objects of kinds that are not watched.
     """
     client = ctx.access(step).client
     definitions = await list_deleted_definitions(client, step)
@@ -80,27 +80,27 @@ async def _list_deleted_objects(
 
 
 async def list_deleted_definitions(client: ClusterClient, step: ReleaseStep) -> tuple[ObjectRef, ...]:
-    """Return the definitions of a release that are being deleted. Raises ApiError."""
+    """Return the release's CustomResourceDefinitions that are being deleted. Raises ApiError."""
     refs = list_rendered(step, "CustomResourceDefinition")
     definitions = await gather_all(client.get(ref) for ref in refs)
     return tuple(ref for ref, obj in zip(refs, definitions, strict=True) if KubeObject(obj).is_being_deleted)
 
 
 async def wait_for_definitions(client: ClusterClient, refs: Iterable[ObjectRef]) -> Literal[True]:
-    """Return when the definitions are deleted. Changes them regularly to trigger the API server. Raises ApiError."""
-    await gather_all(_wait_for_one(client, ref) for ref in refs)
+    """Wait until the CRDs are deleted, updating them periodically to make the API server retry. Raises ApiError."""
+    await gather_all(_wait_for_definition(client, ref) for ref in refs)
     return True
 
 
-async def _wait_for_one(client: ClusterClient, ref: ObjectRef) -> None:
+async def _wait_for_definition(client: ClusterClient, ref: ObjectRef) -> None:
     async with run_tasks(_trigger_deletion(client, ref)):
         await until_gone(client, ref)
 
 
 async def _trigger_deletion(client: ClusterClient, ref: ObjectRef) -> None:
-    """Change an annotation regularly. Errors are ignored, because the deletion may also proceed without the change."""
+    """Update an annotation on the CRD periodically. Errors are ignored, because the deletion may finish anyway."""
     while True:
-        await asyncio.sleep(_REMIND_AFTER)
+        await asyncio.sleep(_RETRIGGER_INTERVAL_SECONDS)
         with contextlib.suppress(ApiError):
             definition = KubeObject(await client.get(ref))
             if not definition.is_being_deleted:

@@ -1,4 +1,4 @@
-"""Wait for other operators: for a step that one of their bundles reports, or for the content of a bundle."""
+"""Wait for another operator's bundle, which either confirms that a step is done or delivers material."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bevel_tui.tasks import gather_or_stop, run_tasks
 
 
 async def perform(ctx: RunContext, step: Step) -> Result:
-    """Wait until the owner's bundle reports the step as done, unless all dependent steps are already done.
+    """Wait for a bundle confirming that another operator's step is done, unless no dependent step still needs it.
 
     Raises ApiError.
     """
@@ -29,46 +29,54 @@ async def perform(ctx: RunContext, step: Step) -> Result:
     return Result("cancelled", f"stopped while waiting for the bundle from {' or '.join(senders(ctx.network, step))}")
 
 
-#: seconds after which the content is read again even if no watch reported a change
-_PATIENCE = 10.0
+#: Re-read the imported bundles after this many seconds, even if no watch has reported a change.
+_REFRESH_INTERVAL_SECONDS = 10.0
 
 
-async def wait_for_content(ctx: RunContext, step: Step, there: Callable[[ReceivedContent], bool]) -> bool:
-    """Wait until the content that a step needs is imported. Return False if the run stops. Raises ApiError."""
-    if there(ctx.tools.inbox.received):
+async def wait_for_content(ctx: RunContext, step: Step, is_present: Callable[[ReceivedContent], bool]) -> bool:
+    """Wait until `is_present` accepts the imported content. Return False if the run is stopped. Raises ApiError."""
+    if is_present(ctx.tools.inbox.received):
         return True
     object_caches = [ctx.tools.watcher.object_cache(name, access.client, HOME) for name, access in ctx.clusters.items()]
     await gather_or_stop(*(object_cache.follow(("ConfigMap",)) for object_cache in object_caches))
     reported = False
-    anyway = True
+    is_forced = True
     while not ctx.cancel.stopping.is_set():
         stamps = tuple(object_cache.stamp for object_cache in object_caches)
-        await ctx.tools.inbox.refresh(stamps, anyway=anyway)
-        if there(ctx.tools.inbox.received):
+        await ctx.tools.inbox.refresh(stamps, anyway=is_forced)
+        if is_present(ctx.tools.inbox.received):
             return True
         if not reported:
             reported = True
             ctx.report_wait(step, *_describe_wait(ctx, step))
-        anyway = not await _wait_for_change(ctx, object_caches, stamps)
+        is_forced = not await _wait_for_change(ctx, object_caches, stamps)
     return False
 
 
 async def _wait_for_change(ctx: RunContext, object_caches: Sequence[ObjectCache], stamps: tuple[int, ...]) -> bool:
-    """Wait until a cache changes (True), or the run stops or `_PATIENCE` ends (False)."""
-    changes = [cache.changed(stamp, _PATIENCE) for cache, stamp in zip(object_caches, stamps, strict=True)]
+    """Wait for a cache to change. Return False if the run is stopped or the refresh interval passes first."""
+    changes = [
+        cache.changed(stamp, _REFRESH_INTERVAL_SECONDS) for cache, stamp in zip(object_caches, stamps, strict=True)
+    ]
     async with run_tasks(*changes, ctx.cancel.stopping.wait()) as waits:
         await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
     return tuple(object_cache.stamp for object_cache in object_caches) != stamps
 
 
 def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:
-    """Describe the missing bundle and its sender, and the bundles that the sender still needs from this operator."""
+    """Describe the bundle that is missing, and any bundle that its sender needs from this operator first."""
     names = senders(ctx.network, step)
-    content = f"with {step.source.kind} {step.source.name}" if isinstance(step, HandoffStep) else f"{step.id} to finish"
+    if isinstance(step, HandoffStep):
+        content = f"with {step.source.kind} {step.source.name}"
+    else:
+        content = f"confirming {step.id}"
     sentences = [f"a bundle from {' or '.join(names)} ({content}): bevel-tui handoff import FILE"]
     needed_steps = map(ctx.progress.steps.get, run_needs(ctx.plan.steps)[step.id])
-    gave = {name for s in needed_steps if isinstance(s, HandoffStep) and s.crossing == "export" for name in s.receivers}
+    receivers_of_exports = {
+        name for s in needed_steps if isinstance(s, HandoffStep) and s.crossing == "export" for name in s.receivers
+    }
     sentences += [
-        f"{name} needs your bundle first: bevel-tui handoff export --for {name}" for name in sorted(gave & {*names})
+        f"{name} needs your bundle first: bevel-tui handoff export --for {name}"
+        for name in sorted(receivers_of_exports & {*names})
     ]
     return tuple(sentences)

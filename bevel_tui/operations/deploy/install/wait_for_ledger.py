@@ -1,4 +1,4 @@
-"""Let a node that returns without its data wait, as `plan.decide.steps.returning_nodes` has planned."""
+"""Delay the start of a node that has lost its data, in the order planned by `plan.decide.steps.returning_nodes`."""
 
 from __future__ import annotations
 
@@ -20,54 +20,56 @@ from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 
-#: seconds between two requests for the newest blocks, and between two reads of a repeated Job
-_AGAIN = 2.0
-_JOB_AGAIN = 1.0
+#: Seconds between queries for the latest blocks, and between reads of a Job that is being rerun.
+_BLOCK_POLL_SECONDS = 2.0
+_JOB_POLL_SECONDS = 1.0
 
 
 async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
-    """Wait until the validators before `step` have the ledger. Return None then, or else the result of the step.
+    """Recreate any deleted objects, then wait until the validators ordered before `step` have synced the ledger.
 
-    Deleted objects are created again first.
+    Return None if the step can proceed, or its result otherwise.
     """
     await create_deleted(ctx, step)
     returning = ctx.proposal.returning
-    if returning.forgetful is not None and (ended := await restart_other_nodes(ctx, returning.forgetful, step)):
-        return ended
+    if returning.forgetful is not None:
+        failure = await restart_other_nodes(ctx, returning.forgetful, step)
+        if failure:
+            return failure
     if step.id in returning.lost.jobs:
-        return await _repeat_jobs(ctx, step, returning.lost.jobs[step.id])
+        return await _rerun_jobs(ctx, step, returning.lost.jobs[step.id])
     return await _wait_for_blocks(ctx, step) if step.id in returning.after else None
 
 
 async def _wait_for_blocks(ctx: RunContext, step: ReleaseStep) -> Result | None:
-    """Wait until the earlier validators have reached the ledger's height. Each new block extends the wait."""
+    """Wait until the earlier validators have reached the ledger's height. Every new block resets the timeout."""
     earlier = ctx.proposal.returning.after[step.id]
     height = ctx.proposal.returning.height
     question = NewestBlocks(tuple(validator.id for validator in earlier), ctx.network, ctx.plan.steps)
     loop = asyncio.get_running_loop()
-    began = loop.time()
+    started = loop.time()
     reported_blocks: dict[str, int] | None = None
     while True:
         newest = await read_newest_blocks(ctx.tools.reach, ctx.clusters, question)
-        late = [validator for validator in earlier if newest.get(validator.id, -1) < height]
-        if not late:
+        lagging = [validator for validator in earlier if newest.get(validator.id, -1) < height]
+        if not lagging:
             return None
         if newest != reported_blocks:
             progress = (
                 f"{validator.release} to download the ledger: block {newest.get(validator.id, 0)} of {height}"
-                for validator in late
+                for validator in lagging
             )
             ctx.report_wait(step, *progress)
         if sum(newest.values()) > sum((reported_blocks or {}).values()):
-            began = loop.time()
+            started = loop.time()
         reported_blocks = newest
-        if loop.time() - began > choose_retry_time(ctx.network):
-            return _no_blocks_result(ctx, late)
-        if await ctx.cancel.pause(_AGAIN):
+        if loop.time() - started > choose_retry_time(ctx.network):
+            return _describe_stalled_sync(ctx, lagging)
+        if await ctx.cancel.pause(_BLOCK_POLL_SECONDS):
             return Result("cancelled", "stopped while other validators were downloading the ledger")
 
 
-def _no_blocks_result(ctx: RunContext, late: list[ReleaseStep]) -> Result:
+def _describe_stalled_sync(ctx: RunContext, lagging: list[ReleaseStep]) -> Result:
     returning = ctx.proposal.returning
     restarts = [
         f"{kubectl(ctx.access(node).context, node.namespace)} delete pod {ref.name}-0"
@@ -81,16 +83,19 @@ def _no_blocks_result(ctx: RunContext, late: list[ReleaseStep]) -> Result:
         else "ask the other operators to restart their nodes, then deploy again."
     )
     return Result.failed(
-        f"{', '.join(node.release for node in late)} received no blocks from the nodes that have the ledger up to block "
-        f"{returning.height}. If one more validator started, the validators would create a new ledger.",
-        "Check whether the nodes can reach each other (bevel-tui check). A node never dials a peer whose name had no "
-        f"record when the node started. In that case, {retry_remedy}",
+        f"{', '.join(node.release for node in lagging)} received no blocks from the nodes that have the ledger up to block "
+        f"{returning.height}. Starting another validator now would make the validators create a new ledger.",
+        "Check whether the nodes can reach each other (bevel-tui check). A node never dials a peer whose hostname did not "
+        f"resolve when the node started. In that case, {retry_remedy}",
         code=Code.DESTRUCTIVE,
     )
 
 
-async def _repeat_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) -> Result | None:
-    """Run the Jobs again whose results were lost with a volume (`ReleaseStep.stores_in`). None if they succeed. Raises ApiError."""
+async def _rerun_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) -> Result | None:
+    """Rerun the Jobs whose results were lost with a volume (see `ReleaseStep.stores_in`). Raises ApiError.
+
+    Return None if they all succeed, or the step's result otherwise.
+    """
     client = ctx.access(step).client
 
     async def read_job(ref: ObjectRef) -> Object | None:
@@ -101,7 +106,7 @@ async def _repeat_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str])
         job = await read_job(ref)
         if job is None:
             continue
-        text = f"Job {step.namespace}/{name} is running again because the volume that stored its result was lost."
+        text = f"Rerunning Job {step.namespace}/{name} because the volume that stored its result was lost."
         ctx.notify(step, text)
         await replace_job(client, ref, job)
         while (state := judge_readiness("Job", await read_job(ref)).state) != "ready":
@@ -110,6 +115,6 @@ async def _repeat_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str])
                 return Result.failed(
                     f"Job {name} failed when it was rerun", f"Find the cause, then deploy again: {command}"
                 )
-            if await ctx.cancel.pause(_JOB_AGAIN):
+            if await ctx.cancel.pause(_JOB_POLL_SECONDS):
                 return Result("cancelled", f"stopped while Job {name} was being rerun")
     return None

@@ -1,7 +1,7 @@
-"""Wait for the objects of a release, and report the reasons for waiting.
+"""Wait for a release's objects to become ready, and report what is holding them up.
 
-Watched objects show whether the release is ready. The diagnosis rules find causes in the same objects. A permanent
-problem ends the wait, and the last log lines of the failed containers are reported.
+Readiness is determined from the watched objects, which the diagnosis rules also search for causes. A permanent problem
+ends the wait, and the last log lines of the failed containers are then reported.
 """
 
 from __future__ import annotations
@@ -27,26 +27,27 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import run_tasks
 
-#: seconds for which changes are collected before the objects are checked again
+#: Seconds to collect changes before checking the objects again.
 _DEBOUNCE = 0.05
-#: seconds after which objects are checked again without a change, because some rules depend on time (Unschedulable
-#: for 15 s)
-_AGEING = 1.0
-#: timeout in seconds for missing products of a release after everything is ready
+#: Recheck the objects after this many seconds even if nothing changed, because some rules are time-based (for example,
+#: Unschedulable for 15 s).
+_RECHECK_SECONDS = 1.0
+#: Seconds to wait for the objects that a release's Jobs create, once everything else is ready.
 PRODUCED_PATIENCE = 60.0
-_WAITING_SHOWN = 8
-#: seconds after which the pods of needed releases in other namespaces are watched too
-_ELSEWHERE_AFTER = 10.0
-#: seconds without progress after which the wait also considers releases of which it needed only a part
+_MAX_REASONS_SHOWN = 8
+#: After this many seconds, also watch the pods of dependencies in other namespaces.
+_WATCH_DEPENDENCIES_AFTER = 10.0
+#: After this many seconds without progress, also consider dependencies that the release only needed a milestone from.
 _STUCK_AFTER = 30.0
-STOPPED_WAIT = Result("cancelled", "stopped while waiting for its objects; Helm had finished")
-#: seconds from completion to the first, second and third repetition: watches lag, and a CA or DNS name may need time
+STOPPED_WAIT = Result("cancelled", "stopped after Helm finished, while waiting for objects to become ready")
+#: The delays, in seconds, before the first, second and third rerun of a completed Job. Watches can lag, and a CA or DNS
+#: name may not be available yet.
 _RERUN_AFTER = (5.0, 15.0, 30.0)
 
 
 @dataclass(slots=True)
 class ReleaseWait:
-    """The wait for one release: first while Helm runs (`watch_helm`), then until everything is ready (`until`)."""
+    """Watches one release, first while Helm is running (`watch_helm`) and then until it is ready (`until`)."""
 
     ctx: RunContext
     step: ReleaseStep
@@ -54,7 +55,7 @@ class ReleaseWait:
     logs: ReleaseLogs
     earlier_failures: EarlierFailures
     job_reruns: JobReruns
-    #: parts of the release that other steps wait for
+    #: The release's milestones that other steps are waiting for.
     parts: ReleaseParts = field(default_factory=ReleaseParts)
     _old_findings: OldFindings = field(default_factory=OldFindings)
     _states: dict[ObjectRef, Readiness] = field(default_factory=dict)
@@ -65,25 +66,31 @@ class ReleaseWait:
 
     @classmethod
     def of(cls, ctx: RunContext, step: ReleaseStep) -> ReleaseWait:
-        """Create the wait for the objects that the plan expects of `step`."""
+        """Create a wait for the objects that the plan expects `step` to create."""
         objects = ReleaseObjects.of(ctx, step)
         return cls(ctx, step, objects, ReleaseLogs(objects), EarlierFailures(objects), JobReruns(ctx, step))
 
     async def follow(self) -> None:
-        """Start the watches for this wait, and return when the existing objects are known. Raises ApiError (403...)."""
+        """Start the watches and wait for the initial listing. Raises ApiError, for example on a 403."""
         await self.objects.follow(self.parts.objects)
         self.earlier_failures.remember()
 
     def remember(self) -> None:
-        """Record the existing objects, so that they do not count as results. Call this before changes."""
+        """Record the existing objects so that they are not mistaken for results.
+
+        Call this before making any changes.
+        """
         self.objects.remember_history()
         self.parts.remember(self.objects.find)
 
     async def watch_helm(self, ended: asyncio.Event) -> Finding | None:
-        """Observe the release and its hooks until Helm has `ended`, or a permanent problem is found. Return that."""
-        began = asyncio.get_running_loop().time()
+        """Watch the release and its hooks until `ended` is set.
+
+        Return early with the finding if a problem is permanent.
+        """
+        started = asyncio.get_running_loop().time()
         while True:
-            stamps = await self._refresh_watches(began)
+            stamps = await self._refresh_watches(started)
             self._update_states()
             problem = await self._find_problem(helm=True)
             if problem is not None or ended.is_set():
@@ -91,10 +98,10 @@ class ReleaseWait:
             await self._wait_for_change(stamps, ended)
 
     async def until(self) -> Result | None:
-        """Return None when everything is ready, or the step's result after a permanent problem or a stop."""
-        began = asyncio.get_running_loop().time()
+        """Wait until everything is ready and return None, or return the step's result on a permanent problem or a stop."""
+        started = asyncio.get_running_loop().time()
         while True:
-            stamps = await self._refresh_watches(began)
+            stamps = await self._refresh_watches(started)
             await self.earlier_failures.restart()
             is_ready = self._update_states()
             problem = await self._find_problem(helm=False)
@@ -105,7 +112,8 @@ class ReleaseWait:
                 return None
             if self.ctx.cancel.stopping.is_set():
                 return STOPPED_WAIT
-            jobs = [job for ref in self.objects.targets if ref.kind == "Job" and (job := self.objects.find(ref))]
+            found = (self.objects.find(ref) for ref in self.objects.targets if ref.kind == "Job")
+            jobs = [job for job in found if job]
             await self.job_reruns.rerun_if_due(jobs, missing_products, asyncio.get_running_loop().time())
             problem = self._find_missing_result(is_ready, missing_products)
             if problem:
@@ -113,19 +121,19 @@ class ReleaseWait:
                 return Result.failed(problem.cause, problem.remedy)
             await self._wait_for_change(stamps, self.ctx.cancel.stopping)
 
-    async def _refresh_watches(self, began: float) -> tuple[int, int]:
-        """Check the watches, and return the stamps of the objects that the next evaluation will see. Raises ApiError."""
-        if asyncio.get_running_loop().time() - began > _ELSEWHERE_AFTER:
+    async def _refresh_watches(self, started: float) -> tuple[int, int]:
+        """Check the watches, and return the cache stamps that the next evaluation is based on. Raises ApiError."""
+        if asyncio.get_running_loop().time() - started > _WATCH_DEPENDENCIES_AFTER:
             await self.objects.watch_needed_releases()
         stamps = self.objects.object_cache.stamp, self.objects.cluster_cache.stamp
         self.objects.check_watches()
         return stamps
 
     async def _wait_for_change(self, stamps: tuple[int, int], end_event: asyncio.Event) -> None:
-        """Wait for a change or for `end_event`, but at most `_AGEING` seconds."""
+        """Wait until an object changes, `end_event` is set, or it is time for the periodic recheck."""
         async with run_tasks(
-            self.objects.object_cache.changed(stamps[0], _AGEING),
-            self.objects.cluster_cache.changed(stamps[1], _AGEING),
+            self.objects.object_cache.changed(stamps[0], _RECHECK_SECONDS),
+            self.objects.cluster_cache.changed(stamps[1], _RECHECK_SECONDS),
             end_event.wait(),
         ) as waits:
             await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
@@ -135,7 +143,7 @@ class ReleaseWait:
     # ------------------------------------------------------------ states
 
     def _update_states(self) -> bool:
-        """Determine the state of every object, and report changes. Return True if all targets are ready."""
+        """Update the readiness of every object and report any changes. Return whether all targets are ready."""
         is_ready = True
         for ref in (*self.objects.targets, *self.objects.hooks):
             if not has_readiness_rule(ref.kind):
@@ -155,9 +163,10 @@ class ReleaseWait:
         return is_ready
 
     def _is_finishing(self, ref: ObjectRef, job: KubeObject | None) -> bool:
-        """Whether later releases may start, although Kubernetes needs about three more seconds to complete the Job.
+        """Return whether a Job can be treated as complete, about three seconds before Kubernetes marks it as such.
 
-        The last releases wait for that, so that the next command finds their Jobs complete.
+        This lets dependent releases start sooner. A release with no dependents waits for the real status, so that the
+        next command sees its Jobs as complete.
         """
         if ref.kind != "Job" or job is None or not is_job_finishing(job, self.objects.list_pods()):
             return False
@@ -167,7 +176,7 @@ class ReleaseWait:
         is_first = ref not in self._states
         self._states[ref] = state
         self._state_changed_at = asyncio.get_running_loop().time()
-        if is_first and state.state == "pending":  # an object that does not exist yet is no news
+        if is_first and state.state == "pending":  # don't report an object just because it does not exist yet
             return
         self.ctx.emit(
             ResourceChanged(
@@ -184,9 +193,9 @@ class ReleaseWait:
     # ------------------------------------------------------------ problems
 
     async def _find_problem(self, *, helm: bool) -> Finding | None:
-        """Report all findings and reasons for waiting, and return the first permanent problem.
+        """Report all findings and reasons for waiting, and return the first permanent problem, if any.
 
-        `helm` means that Helm is still running. The objects of its hooks then count too.
+        Set `helm` while Helm is still running, to include the objects of its hooks.
         """
         snapshot = self.objects.take_snapshot()
         if await self.logs.fetch(snapshot):
@@ -201,7 +210,7 @@ class ReleaseWait:
         return None
 
     def _find_job_errors(self, *, hooks: bool) -> Iterable[Finding]:
-        """Return the errors in the logs of Jobs that are not done."""
+        """Return findings for the errors logged by unfinished Jobs."""
         missing_products = () if hooks else self.objects.find_missing_products()
         refs = (*self.objects.targets, *self.objects.hooks) if hooks else self.objects.targets
         states = {ref: judge_readiness("Job", self.objects.find(ref)).state for ref in refs if ref.kind == "Job"}
@@ -209,18 +218,18 @@ class ReleaseWait:
         return self.logs.job_errors.findings(self.step.cluster, open_jobs, missing_products)
 
     def _diagnose(self, snapshot: ClusterSnapshot, *, hooks: bool) -> Iterable[Finding]:
-        """Yield the findings that keep this release waiting, each after its causes."""
-        from bevel_tui.diagnosis.diagnose import diagnose_objects  # a run without changes needs no rules
+        """Yield the findings that are holding up this release, each preceded by its causes."""
+        from bevel_tui.diagnosis.diagnose import diagnose_objects  # imported lazily: no-op runs don't need it
 
         diagnosis = Diagnosis(findings=diagnose_objects(snapshot, self.ctx.pending(self.step.cluster)))
         own = {finding.id: finding for finding in self._select_own(snapshot, diagnosis.findings, hooks=hooks)}
         chains = {one.id: one for finding in own.values() for one in reversed(diagnosis.chain(finding))}
         for key, finding in chains.items():
-            # a cause outside the release does not end the wait
+            # A cause outside the release does not end the wait.
             yield self._derive_remedy(snapshot, own.get(key) or finding.model_copy(update={"terminal": False}))
 
     def _select_own(self, snapshot: ClusterSnapshot, findings: Sequence[Finding], *, hooks: bool) -> Iterator[Finding]:
-        """Yield the findings about this release, and errors of the releases that it needs, because it waits for them."""
+        """Yield the findings about this release, and any errors in the releases that it depends on."""
         now = asyncio.get_running_loop().time()
         own_workloads = self.objects.own_workloads(hooks=hooks)
         needed_workloads = self.objects.needed_workloads(partly=now - self._state_changed_at > _STUCK_AFTER)
@@ -230,7 +239,7 @@ class ReleaseWait:
             if obj is None or (finding.kind == "Pod" and obj.uid in outdated_pods):
                 continue
             if hooks and finding.code == "WL-ZERO":
-                continue  # Helm is about to restore the number of pods
+                continue  # Helm is about to restore the replica count
             workload = find_workload(snapshot, obj, finding.kind)
             is_old = obj.uid in self.objects.history and (hooks or not obj.owner)
             is_own = workload in own_workloads and not is_old
@@ -238,18 +247,17 @@ class ReleaseWait:
                 yield finding
 
     def _derive_remedy(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
-        """Return the finding with the remedy that `diagnose` gives, as far as the watched objects tell it."""
+        """Add the remedy that `diagnose` would suggest, as far as it can be derived from the watched objects."""
         from bevel_tui.diagnosis.finding import mask_finding
         from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
 
         release = ReleaseState(str(self.step.namespace), self.step.release, 0, "", network=self.ctx.plan.network_name)
-        # the Services of other namespaces are not watched, and would count as missing
+        # Leave out Services, because those in other namespaces are not watched and would appear to be missing.
         objects = {kind: items for kind, items in snapshot.objects.items() if kind != "Service"}
         return mask_finding(next(derive_remedies(replace(snapshot, objects=objects, releases=(release,)), [finding])))
 
     def _find_missing_result(self, is_ready: bool, missing_products: tuple[ObjectRef, ...]) -> Finding | None:
-        """Return a finding if everything is ready and the Jobs are complete, but an object that they should have created
-        is missing."""
+        """Return a finding if the release is ready but an object that its Jobs should have created is overdue."""
         if not is_ready or not missing_products:
             self._complete_since = None
             return None
@@ -265,7 +273,7 @@ class ReleaseWait:
             namespace=ref.namespace,
             kind=ref.kind,
             name=ref.name,
-            cause=f"Release {self.step.release} is complete, but {ref.kind} {ref.name}, which it should have created, is missing.",
+            cause=f"Release {self.step.release} finished without creating {ref.kind} {ref.name}.",
             evidence=tuple(f"{missing_ref.kind} {missing_ref.name} is missing" for missing_ref in missing_products),
             remedy=f"Check the logs of the release's Jobs: {kubectl(self.ctx.access(self.step).context, self.step.namespace)} "
             "logs -l job-name --all-containers --prefix",
@@ -275,7 +283,7 @@ class ReleaseWait:
     # ------------------------------------------------------------ reports
 
     def _report_findings(self, findings: Iterable[Finding]) -> None:
-        """Report each finding once, and again if it becomes permanent."""
+        """Report each finding when it first appears, and again if it becomes permanent."""
         for finding in findings:
             key = (finding.code, finding.kind, finding.name, f"{finding.severity}{finding.terminal}")
             if key not in self._reported_findings:
@@ -283,12 +291,12 @@ class ReleaseWait:
                 self.ctx.emit(FindingRaised(step=self.step.id, finding=self._add_context(finding)))
 
     def _report_reasons(self, findings: Iterable[Finding], *, helm: bool) -> None:
-        """Report what the step waits for, if that has changed."""
+        """Report what the step is waiting for, if it has changed since the last report."""
         reasons = ["Helm to apply the release"] if helm else []
         reasons += [finding.cause for finding in findings if not finding.terminal]
         reasons += self._list_awaited_objects(helm=helm)
-        if len(reasons) > _WAITING_SHOWN:
-            reasons = [*reasons[:_WAITING_SHOWN], f"and {len(reasons) - _WAITING_SHOWN} more"]
+        if len(reasons) > _MAX_REASONS_SHOWN:
+            reasons = [*reasons[:_MAX_REASONS_SHOWN], f"and {len(reasons) - _MAX_REASONS_SHOWN} more"]
         if reasons and tuple(reasons) != self._reported_reasons:
             self._reported_reasons = tuple(reasons)
             self.ctx.report_wait(self.step, *reasons)
@@ -296,7 +304,7 @@ class ReleaseWait:
     def _list_awaited_objects(self, *, helm: bool) -> Iterator[str]:
         for ref, state in self._states.items():
             if helm and ref not in self.objects.hooks:
-                continue  # Helm is still applying the release, so only the objects of its hooks are expected
+                continue  # while Helm is running, only its hooks are expected to exist
             if state.state not in {"ready", "failed"}:
                 yield f"{ref.kind} {ref.name}" + (f": {state.message}" if state.message else "")
         if not helm:
@@ -308,11 +316,11 @@ class ReleaseWait:
 
 @dataclass(slots=True)
 class JobReruns:
-    """Repeats the Jobs of a step that are complete but have not created their objects.
+    """Reruns a step's Jobs if they completed without creating their objects.
 
-    Bevel's enrolment script has no ``set -e``. If its CA does not listen yet, or the CA's name does not resolve, it logs an
-    error and succeeds without creating Secrets. Kubernetes then never restarts it. Only steps with `ReleaseStep.rerun` are
-    repeated, because another Job might create a second genesis.
+    Bevel's enrolment script does not use ``set -e``. If its CA is not listening yet or the CA's hostname does not
+    resolve, the script logs an error and exits successfully without creating its Secrets, so Kubernetes never retries
+    it. Only steps marked with `ReleaseStep.rerun` are rerun, because other Jobs might create a second genesis.
     """
 
     ctx: RunContext
@@ -321,7 +329,7 @@ class JobReruns:
     _since: float | None = None
 
     async def rerun_if_due(self, jobs: Sequence[KubeObject], missing: tuple[ObjectRef, ...], now: float) -> None:
-        """Run the Jobs again if the waiting time has passed. `jobs` are the existing Jobs of the step. Raises ApiError."""
+        """Rerun the step's existing `jobs` if objects are still `missing` after the delay. Raises ApiError."""
         are_complete = {judge_readiness("Job", job).state for job in jobs} == {"ready"}
         if not self.step.rerun or not missing or not are_complete or self.times >= len(_RERUN_AFTER):
             self._since = None
@@ -333,9 +341,9 @@ class JobReruns:
         self._since = None
         self.times += 1
         step = self.step
-        lacking = ", ".join(f"{ref.kind} {ref.name}" for ref in missing)
+        missing_names = ", ".join(f"{ref.kind} {ref.name}" for ref in missing)
         for job in jobs:
-            text = f"Job {step.namespace}/{job.name} is complete, but has not created {lacking}."
-            self.ctx.warn(step, f"{text} bevel-tui is running the Job again ({self.times} of {len(_RERUN_AFTER)}).")
+            text = f"Job {step.namespace}/{job.name} completed without creating {missing_names}."
+            self.ctx.warn(step, f"{text} Rerunning it ({self.times} of {len(_RERUN_AFTER)}).")
             ref = ObjectRef("batch/v1", "Job", job.name, step.namespace)
             await recreate_job(self.ctx.access(step).client, ref, "ready")

@@ -1,1 +1,1 @@
-"""Checks as steps of a run. `reachability` judges them; this package gives it the clusters."""
+"""The check steps of a run. The `reachability` package implements the checks, and this one connects it to the clusters."""

@@ -1,9 +1,8 @@
-"""Run the check steps for deployed components. Failed checks are repeated for a while, because a ledger needs time to
-start.
+"""Run the check steps for deployed components, retrying failed checks for a while because ledgers start slowly.
 
-Each step checks from this machine. With `together` it also compares the answers of all clusters, and with `inside` a
-pod of the cluster checks every gateway. `bevel-tui check` does all this in one step for each cluster, a deployment in
-separate steps (`cross_cluster_checks`).
+Every step runs its checks from this machine. With `together`, it also compares the results of all clusters, and with
+`inside`, a pod in the cluster checks every gateway. `bevel-tui check` does all of this in one step per cluster, whereas
+a deployment uses separate steps (see `cross_cluster_checks`).
 """
 
 from __future__ import annotations
@@ -34,22 +33,22 @@ from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 STOPPED = Result("cancelled", "stopped while checking")
-_Tell = Callable[[CheckResult], None]
+_Report = Callable[[CheckResult], None]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CheckSettings:
-    """The settings of a run's checks.
+    """The settings for a run's checks.
 
-    - `hosts`: filled with the addresses that were found, by endpoint
-    - `rounds`: filled with the answers
-    - `retry`: seconds for which failed checks are repeated
-    - `together`: wait for the steps of all clusters and compare their answers
-    - `here`: report the results from this machine
-    - `inside`: also check from pods
-    - `ready`: returns when an endpoint can be checked
-    - `transaction`: send a transaction
-    - `judge`: returns the last line for all results, in place of their summary
+    - `hosts`: receives the addresses that were found, keyed by endpoint
+    - `rounds`: receives the results
+    - `retry`: how long to retry failed checks, in seconds
+    - `together`: wait for the steps of all clusters and compare their results
+    - `here`: report the results of checks from this machine
+    - `inside`: also run checks from pods
+    - `ready`: waits until an endpoint can be checked
+    - `transaction`: send a test transaction
+    - `judge`: computes the final line from all results, replacing the default summary
     """
 
     reach: Reachability
@@ -68,9 +67,9 @@ class CheckSettings:
 
 
 async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]) -> Result:
-    """Check each component after its release has ended, and repeat failed checks as set in the preset.
+    """Check each component once its release has finished, retrying failed checks as configured in the preset.
 
-    `answered` is called when no check has failed, perhaps before the last releases have ended. Raises ApiError.
+    `answered` is called if all checks pass, which may be before the last releases have finished. Raises ApiError.
     """
     ctx.tools.reach.report_retry = lambda result, seconds: ctx.emit(CheckRetried(result=result, seconds_left=seconds))
     needs = ctx.progress.needs.get(step.id, ())
@@ -84,7 +83,7 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
             ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
             await ctx.progress.wait_for_success(awaited_releases)
 
-    asking = CheckSettings(
+    settings = CheckSettings(
         reach=ctx.tools.reach,
         plan=ctx.plan,
         emit=ctx.emit,
@@ -99,7 +98,7 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
         return skip_for(await ctx.progress.wait_for_failure(needs))
 
     async def check_unless_skipped() -> Result:
-        async with run_tasks(_check_components(ctx, step, asking, answered), skip_after_failure()) as tasks:
+        async with run_tasks(_check_components(ctx, step, settings, answered), skip_after_failure()) as tasks:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             return next(task for task in tasks if task.done()).result()
 
@@ -107,14 +106,14 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
 
 
 async def _check_components(
-    ctx: RunContext, step: CheckStep, asking: CheckSettings, answered: Callable[[RunContext, CheckStep], None]
+    ctx: RunContext, step: CheckStep, settings: CheckSettings, answered: Callable[[RunContext, CheckStep], None]
 ) -> Result:
     needs = ctx.progress.needs.get(step.id, ())
     await end_grown_rounds(ctx, step)
-    result = await run_checks(asking, ctx.access(step), step)
+    result = await run_checks(settings, ctx.access(step), step)
     if result.outcome == "failed" and ctx.progress.find_unfinished(needs):
-        await ctx.progress.wait_for_success(needs)  # the last releases can take minutes, and may end the failure
-        result = await run_checks(replace(asking, ready=None, retry=0.0), ctx.access(step), step)
+        await ctx.progress.wait_for_success(needs)  # they can take minutes, and may fix the failure
+        result = await run_checks(replace(settings, ready=None, retry=0.0), ctx.access(step), step)
     if result.outcome == "ok":
         answered(ctx, step)
     await ctx.progress.wait_for_success(needs)
@@ -124,12 +123,12 @@ async def _check_components(
 
 
 async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
-    """Emit a finding for each pod of the checked releases that ends with errors.
+    """Emit a finding for each crashing pod in the checked releases.
 
-    Some charts give their nodes no readiness probe. Their releases are complete as soon as the program starts, and an error
-    that ends it later only shows as an address without an answer.
+    Some charts have no readiness probe, so their releases count as ready as soon as the container starts. A later crash
+    would otherwise only show up as an address that does not respond.
     """
-    from bevel_tui.diagnosis.diagnose import diagnose_objects  # a run whose checks pass needs no rules
+    from bevel_tui.diagnosis.diagnose import diagnose_objects  # imported lazily: only needed on failure
 
     own = _list_checked_objects(ctx, step)
     access = ctx.access(step)
@@ -144,7 +143,7 @@ async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
 
 
 def _list_checked_objects(ctx: RunContext, step: CheckStep) -> set[tuple[str, str, str]]:
-    """Namespace, kind and name of the objects in the releases with endpoints."""
+    """Return the namespace, kind and name of every object in the checked releases that have endpoints."""
     needed = (ctx.progress.steps.get(name) for name in ctx.progress.needs.get(step.id, ()))
     releases = (release for release in needed if isinstance(release, ReleaseStep) and release.endpoints)
     refs = (item.ref for release in releases for item in release.expects)
@@ -152,85 +151,89 @@ def _list_checked_objects(ctx: RunContext, step: CheckStep) -> set[tuple[str, st
 
 
 def _serves(release: ReleaseStep, endpoint: Endpoint) -> bool:
-    """Whether an endpoint needs a release. Its route and its component can be in different releases."""
+    """Return whether an endpoint depends on a release. Its route and its component can be in different releases."""
     is_component = (release.organization, release.release) == (endpoint.organization, endpoint.release)
     return is_component or any(own.id == endpoint.id for own in release.endpoints)
 
 
 def choose_retry_time(network: Network) -> float:
-    """Seconds for which failed checks are repeated after a deployment."""
+    """Return how long to retry failed checks after a deployment, in seconds."""
     if "retry" in network.probe.model_fields_set:
         return network.probe.retry
     return max(network.probe.retry, platform(network.platform.type).checks().start)
 
 
-async def run_checks(asking: CheckSettings, access: ConnectedCluster, step: CheckStep) -> Result:
-    """Run all checks and report each result immediately. Ends early if the run is stopped. Raises ApiError.
+async def run_checks(settings: CheckSettings, access: ConnectedCluster, step: CheckStep) -> Result:
+    """Run a step's checks, reporting each result as it arrives, until they finish or the run is stopped.
 
-    First looks up addresses that were unknown when the plan was made.
+    Addresses that were unknown at planning time are looked up first. Raises ApiError.
     """
-    step = replace(step, endpoints=await locate_endpoints(step.endpoints, access.client, asking.plan))
-    asking.hosts.update({endpoint.id: endpoint.host for endpoint in step.endpoints})
+    step = replace(step, endpoints=await locate_endpoints(step.endpoints, access.client, settings.plan))
+    settings.hosts.update({endpoint.id: endpoint.host for endpoint in step.endpoints})
     results: list[CheckResult] = []
 
-    def tell(result: CheckResult) -> None:
+    def report(result: CheckResult) -> None:
         results.append(result)
-        asking.emit(CheckDone(step=step.id, result=result))
+        settings.emit(CheckDone(step=step.id, result=result))
 
     async def check_all() -> Result:
-        await _check_from_here(asking, access, step, tell if asking.here else lambda result: None)
-        if asking.together:
-            await _check_with_others(asking, access, step, tell)
+        await _check_from_here(settings, access, step, report if settings.here else lambda result: None)
+        if settings.together:
+            await _check_with_others(settings, access, step, report)
         return summarize_results(results)
 
     try:
-        return await asking.cancel.unless_stopped(check_all()) or STOPPED
+        return await settings.cancel.unless_stopped(check_all()) or STOPPED
     finally:
-        if asking.together:
-            asking.rounds.leave(step.id)
+        if settings.together:
+            settings.rounds.leave(step.id)
 
 
-async def _check_from_here(asking: CheckSettings, access: ConnectedCluster, step: CheckStep, tell: _Tell) -> None:
-    rounds = asking.rounds
-    reach = asking.reach
-    gateway = find_gateway_step(asking.plan, step.cluster)
+async def _check_from_here(settings: CheckSettings, access: ConnectedCluster, step: CheckStep, report: _Report) -> None:
+    rounds = settings.rounds
+    reach = settings.reach
+    gateway = find_gateway_step(settings.plan, step.cluster)
     rounds.forget(step.cluster)
     rounds.endpoints[step.cluster] = step.endpoints
-    async for result in reach.check(access, step, gateway, asking.retry, settled=asking.together, ready=asking.ready):
+    async for result in reach.check(
+        access, step, gateway, settings.retry, settled=settings.together, ready=settings.ready
+    ):
         rounds.answered(result)
-        tell(result)
-    if asking.together:
+        report(result)
+    if settings.together:
         rounds.here.leave(step.id)
         await rounds.here.wait()
         for result in reach.agreement(step.cluster, rounds):
             rounds.add_result(result)
-            tell(result)
+            report(result)
 
 
-async def _check_with_others(asking: CheckSettings, access: ConnectedCluster, step: CheckStep, tell: _Tell) -> None:
-    """The checks from pods, the transaction and the Ledger line, which need the steps of all clusters."""
-    rounds = asking.rounds
-    if asking.inside:
-        async for result in asking.reach.inside(access, step.id, rounds, asking.retry):
+async def _check_with_others(
+    settings: CheckSettings, access: ConnectedCluster, step: CheckStep, report: _Report
+) -> None:
+    """Run the checks that involve all clusters: the in-cluster checks, the test transaction and the Ledger line."""
+    rounds = settings.rounds
+    if settings.inside:
+        async for result in settings.reach.inside(access, step.id, rounds, settings.retry):
             rounds.add_result(result)
-            tell(result)
-    if asking.transaction and rounds.first(step.cluster):
-        for result in await asking.reach.transactions(rounds):
+            report(result)
+    if settings.transaction and rounds.first(step.cluster):
+        for result in await settings.reach.transactions(rounds):
             rounds.add_result(result)
-            tell(result)
+            report(result)
     rounds.end.leave(step.id)
     await rounds.end.wait()
-    line = rounds.proof(step.cluster, asking.plan.network_name)
-    if asking.judge is not None and rounds.first(step.cluster):
-        line = await asking.judge([*rounds.list_results(), *([line] if line else [])]) or line
+    line = rounds.proof(step.cluster, settings.plan.network_name)
+    if settings.judge is not None and rounds.first(step.cluster):
+        line = await settings.judge([*rounds.list_results(), *([line] if line else [])]) or line
     if line is not None:
-        tell(line)
+        report(line)
 
 
 async def ask_elsewhere(reach: Reachability, near: ConnectedCluster, step: CheckStep, emit: Emitter) -> Result:
-    """Check another operator's cluster from here: its names, and the services behind them. Raises ApiError.
+    """Check the hostnames and services of another operator's cluster from this machine. Raises ApiError.
 
-    Endpoints whose addresses only that operator can look up are left out.
+    Endpoints whose addresses only that operator can look up are skipped.
     """
     visible_step = replace(step, endpoints=tuple(e for e in step.endpoints if e.address is None and not e.node_port))
     async for result in reach.elsewhere(near, visible_step):
@@ -239,10 +242,10 @@ async def ask_elsewhere(reach: Reachability, near: ConnectedCluster, step: Check
 
 
 def summarize_results(results: list[CheckResult]) -> Result:
-    """The result of a step with these answers."""
+    """Combine individual check results into the result of the step."""
     failed = [result for result in results if result.status == "failed"]
     if not failed:
         return Result("ok")
     first = failed[0]
-    more = f" (and {len(failed) - 1} more of {len(results)} checks)" if len(failed) > 1 else ""
+    more = f" ({len(failed)} of {len(results)} checks failed)" if len(failed) > 1 else ""
     return Result("failed", problem=Problem(f"{first.target}: {first.summary}{more}", first.remedy or ""))

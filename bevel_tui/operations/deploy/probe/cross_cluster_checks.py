@@ -1,18 +1,18 @@
-"""Final checks of a deployment: connections between the clusters, and agreement between the ledger's nodes.
+"""A deployment's final checks, which test connectivity between clusters and agreement between the ledger's nodes.
 
-These check steps run after the checks of the individual clusters, with any result. Together with those, they
-distinguish general failures from failures in one cluster only. They are not part of a plan, because they do not change
-the network.
+These steps run after the per-cluster checks, whether those passed or not. Comparing the two distinguishes general
+failures from failures that affect only one cluster. The steps are not part of the plan, because they do not change the
+network.
 
-Checks from inside a cluster need a Job. They only run if this run has changed something, or if an earlier run did but
-ended before its checks (`interrupted_checks`). A run without changes thus writes nothing. `bevel-tui check` can run them at
-any time.
+In-cluster checks need a Job, so they only run if this run changed something, or if an earlier run did and was
+interrupted before its checks (see `interrupted_checks`). That way, a run without changes writes nothing. `bevel-tui
+check` can run them at any time.
 
-The first deployment of a network also sends a transaction, as `bevel-tui check --transaction` does.
+A network's first deployment also sends a test transaction, like `bevel-tui check --transaction`.
 
-If nothing has failed so far, all questions are asked at the same time. An idle chain may create a block only once a
-minute, and the transaction ends this wait. The pods start even earlier: when every component has answered, although
-the last releases have not ended (`start_early_checks`).
+If nothing has failed so far, all checks run concurrently. This saves time because an idle chain may produce only one
+block per minute, and the transaction triggers a block. The pods start even earlier, as soon as every component has
+responded, without waiting for the last releases (see `start_early_checks`).
 """
 
 from __future__ import annotations
@@ -38,25 +38,25 @@ from bevel_tui.records.events import CheckDone, FindingRaised
 from bevel_tui.records.steps import CheckStep, Step
 from bevel_tui.tasks import stop_tasks
 
-#: nominal seconds for the checks from inside a cluster
+#: The estimated duration of the in-cluster checks.
 SECONDS = 10.0
-#: seconds after which a failed check is repeated before it fails the run. Pods and transactions can take minutes
-_OLD = 15.0
-WITHOUT = "this run changed nothing, so it started no pods; to test from inside the clusters, run bevel-tui check"
+#: A failed check older than this is repeated before it fails the run, because pods and transactions can take minutes.
+_STALE_AFTER_SECONDS = 15.0
+WITHOUT = "nothing changed, so no pods were started; to test from inside the clusters, run bevel-tui check"
 
 
 def final_check_steps(steps: Iterable[Step]) -> tuple[CheckStep, ...]:
-    """Return the final check steps of a deployment with these steps: one for each managed cluster with checks."""
+    """Return a deployment's final check steps, one for each managed cluster that has a check step in `steps`."""
     checks = [step for step in steps if isinstance(step, CheckStep) and step.managed]
-    everyone = tuple(step.id for step in checks)
+    check_ids = tuple(step.id for step in checks)
     return tuple(
-        replace(step, id=f"{step.cluster}/matrix", needs=everyone, endpoints=(), domain=None, estimate=SECONDS)
+        replace(step, id=f"{step.cluster}/matrix", needs=check_ids, endpoints=(), domain=None, estimate=SECONDS)
         for step in checks
     )
 
 
 def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgress:
-    """Return the final checks after `steps`, with those that earlier runs have not made."""
+    """Plan the final checks that follow `steps`, including any that earlier runs left pending."""
     final_steps = final_check_steps(steps)
     running = proposal.running
     marks = running.pending_checks if final_steps else {}
@@ -71,10 +71,9 @@ def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgres
 
 
 def start_early_checks(ctx: RunContext, answered: CheckStep) -> None:
-    """Start the checks from inside when the components of every cluster have answered this machine without a failure.
+    """Record that a cluster has passed its checks from this machine, and start the in-cluster checks once all have.
 
-    Call it when this is true for the cluster of `answered`. `perform` uses the results, and `cancel_early_checks` ends the checks of
-    a run that does not get that far.
+    `perform` picks up the results. If the run does not get that far, `cancel_early_checks` cleans up.
     """
     ctx.checks.answered_clusters.add(answered.cluster)
     complete = {step.cluster for step in ctx.checks.final_steps} <= ctx.checks.answered_clusters
@@ -85,7 +84,7 @@ def start_early_checks(ctx: RunContext, answered: CheckStep) -> None:
 
 
 async def cancel_early_checks(ctx: RunContext) -> None:
-    """Cancel the checks of `start_early_checks`, and wait until their pods are deleted."""
+    """Cancel the checks started by `start_early_checks`, and wait until their pods are deleted."""
     await stop_tasks(*ctx.checks.early.values())
 
 
@@ -96,8 +95,8 @@ def _should_check_inside(ctx: RunContext) -> bool:
     )
 
 
-def _has_final_answers(ctx: RunContext) -> bool:
-    """Whether the nodes agreed in their first check, and no step can have changed their answers since."""
+def _has_final_results(ctx: RunContext) -> bool:
+    """Return whether the nodes agreed in the first check and no step has changed anything, so no recheck is needed."""
     for name, result in ctx.progress.results.items():
         if result.outcome != "unchanged" and not isinstance(ctx.progress.steps[name], CheckStep):
             return False
@@ -111,7 +110,7 @@ async def _check_from_pod(ctx: RunContext, step: CheckStep) -> list[CheckResult]
 
 
 async def _results_from_inside(ctx: RunContext, step: CheckStep) -> list[CheckResult]:
-    """The results of the early checks from inside, or of new ones if there are none or one has failed."""
+    """Return the results of the early in-cluster checks, rerunning them if they never ran or any of them failed."""
     early = ctx.checks.early.get(step.cluster)
     early_results = await early if early is not None else []
     if early_results and all(result.status != "failed" for result in early_results):
@@ -120,7 +119,7 @@ async def _results_from_inside(ctx: RunContext, step: CheckStep) -> list[CheckRe
 
 
 async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckResult]:
-    """The results of `Checks.after_closing` for one cluster."""
+    """Run `Checks.after_closing` for one cluster and return the results."""
     check = platform(ctx.network.platform.type).checks().after_closing
     if check is None:
         return []
@@ -129,14 +128,14 @@ async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckRe
 
 
 async def perform(ctx: RunContext, step: CheckStep) -> Result:
-    """Run a check step of the plan, or one of the final ones. Raises ApiError."""
+    """Run a check step, which is either part of the plan or a final check. Raises ApiError."""
     if step in ctx.checks.final_steps:
         return await _FinalCheck(ctx, step).run()
     return await check_step.perform(ctx, step, start_early_checks)
 
 
 class _FinalCheck:
-    """The checks of one cluster that need the whole network. The steps of all clusters wait for each other between the rounds."""
+    """Runs one cluster's share of the network-wide checks, synchronizing with the other clusters between rounds."""
 
     def __init__(self, ctx: RunContext, step: CheckStep) -> None:
         self._ctx = ctx
@@ -150,7 +149,7 @@ class _FinalCheck:
         self._early_pod: asyncio.Future[list[CheckResult]] | None = None
 
     async def run(self) -> Result:
-        """Raises ApiError."""
+        """Run all rounds and return the step's result. Raises ApiError."""
         try:
             return await self._ctx.cancel.unless_stopped(self._run_rounds()) or STOPPED
         finally:
@@ -164,22 +163,24 @@ class _FinalCheck:
         loop = asyncio.get_running_loop()
         if rounds.well:
             self._start_early()
-        if not _has_final_answers(ctx):
+        if not _has_final_results(ctx):
             await self._check_nodes(ctx.network.probe.retry)
         checked_at = loop.time()
         rounds.here.leave(step.id)
         await rounds.here.wait()
         self._add_results(self._reach.agreement(step.cluster, rounds))
-        self._add_results(await self._check_further())
+        self._add_results(await self._run_extra_checks())
         rounds.end.leave(step.id)
         await rounds.end.wait()
         has_failed = any((result.status, result.vantage) == ("failed", "here") for result in self._results.values())
-        if has_failed and loop.time() - checked_at > _OLD:
+        if has_failed and loop.time() - checked_at > _STALE_AFTER_SECONDS:
             await self._check_nodes(0.0)
         rounds.repeated.leave(step.id)
         await rounds.repeated.wait()
-        if rounds.first(step.cluster) and (line := await _judge_ledger(ctx, step)) is not None:
-            self._report(line)
+        if rounds.first(step.cluster):
+            line = await _check_ledger(ctx, step)
+            if line is not None:
+                self._report(line)
         summary = summarize_results(list(self._results.values()))
         return summary if self._is_from_inside or summary.outcome != "ok" else Result("unchanged", WITHOUT)
 
@@ -194,10 +195,10 @@ class _FinalCheck:
         gateway = find_gateway_step(self._ctx.plan, step.cluster)
         async for result in self._reach.settled(self._ctx.access(step), step, gateway, retry):
             self._rounds.answered(result)
-            if result.id != "protocol":  # reported with the first check
+            if result.id != "protocol":  # already reported by the first check
                 self._report(result)
 
-    async def _check_further(self) -> list[CheckResult]:
+    async def _run_extra_checks(self) -> list[CheckResult]:
         results = []
         if self._is_from_inside:
             results += await (self._early_pod or _results_from_inside(self._ctx, self._step))
@@ -217,24 +218,26 @@ class _FinalCheck:
         self._ctx.emit(CheckDone(step=self._step.id, result=result))
 
 
-async def _judge_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
+async def _check_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
     total = ctx.checks.results.proof(step.cluster, ctx.plan.network_name)
     if total is None:
         return None
     results = [*ctx.checks.results.list_results(), total]
     retry = choose_retry_time(ctx.network)
     line = await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
-    if line.status == "failed" and (cause := await find_first_cause(ctx.proposal, ctx.clusters, results)):
-        ctx.emit(FindingRaised(step=step.id, finding=cause))
+    if line.status == "failed":
+        cause = await find_first_cause(ctx.proposal, ctx.clusters, results)
+        if cause:
+            ctx.emit(FindingRaised(step=step.id, finding=cause))
     return line
 
 
 async def _send_transactions(
     reach: Reachability, rounds: CheckRounds, early: asyncio.Future[list[CheckResult]] | None
 ) -> list[CheckResult]:
-    """The results of the transactions that were sent early, or else of new ones.
+    """Return the results of the test transactions, reusing those that were sent early if possible.
 
-    The nodes may have lacked peers then. So transactions that failed before the nodes were checked are sent again.
+    A transaction that failed before the nodes were checked is sent again, because the nodes may have had no peers yet.
     """
     if early is None:
         return await reach.transactions(rounds)

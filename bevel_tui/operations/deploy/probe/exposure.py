@@ -1,4 +1,4 @@
-"""The checks of exposure in a run: it reads the namespaces for the platform's rules, and gives each warning its remedy."""
+"""Run the exposure checks: read each namespace, apply the platform's rules, and add a remedy to each warning."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableO
 from bevel_tui.records.problem import Problem
 from bevel_tui.tasks import gather_all
 
-#: kind -> API version
+#: The API version of each kind.
 _KINDS = {
     "StatefulSet": "apps/v1",
     "Deployment": "apps/v1",
@@ -32,13 +32,16 @@ _KINDS = {
     "RoleBinding": "rbac.authorization.k8s.io/v1",
 }
 _ADOPTED = (
-    "bevel-tui does not change the values of an adopted organization. Restrict the sources of its gateway, and correct "
+    "bevel-tui does not change the values of an adopted organization. Restrict which sources can reach its gateway, and fix "
     "the objects with the tool that deployed them. docs/reference/exposure.md lists the settings."
 )
 
 
 async def check_objects(network: Network, access: ConnectedCluster) -> AsyncIterator[CheckResult]:
-    """Yield the weaknesses of this operator's organizations in a cluster, or one good result for each. Raises ApiError."""
+    """Yield the security weaknesses of this operator's organizations in a cluster. Raises ApiError.
+
+    An organization without weaknesses gets a single passing result.
+    """
     find_exposures = platform(network.platform.type).checks().find_exposures
     if find_exposures is None:
         return
@@ -55,10 +58,10 @@ async def check_objects(network: Network, access: ConnectedCluster) -> AsyncIter
 
 
 def _describe_gap(kinds: Iterable[str], objects: NamespaceObjects) -> str:
-    """Why the objects may not show all weaknesses. Empty if they do."""
+    """Return the reason why the check may be incomplete, or "" if it is complete."""
     unread_kinds = sorted(set(kinds) - objects.by_kind.keys())
     if unread_kinds:
-        return f"you may not list {', '.join(unread_kinds)}"
+        return f"you are not allowed to list {', '.join(unread_kinds)}"
     return "" if objects.workloads else "it has no nodes"
 
 
@@ -69,12 +72,12 @@ def _report_exposures(organization: Organization, exposures: Sequence[Problem], 
         cluster=organization.cluster,
         target=f"organization {organization.name}",
         status="ok",
-        summary="its objects show no known password and no needless right",
+        summary="no known passwords or unnecessary permissions found",
         facts={"organization": organization.name},
     )
     for exposure in exposures:
         fields = {"summary": exposure.cause, "code": exposure.code, "evidence": exposure.evidence}
-        # views keep one result for each check and target
+        # Make the target unique, because views keep only one result per check and target.
         target = f"{result.target} ({exposure.code.removeprefix('exposure-')})"
         yield result.model_copy(
             update={**fields, "target": target, "status": "warning", "remedy": exposure.remedy or None}
@@ -86,7 +89,7 @@ def _report_exposures(organization: Organization, exposures: Sequence[Problem], 
 
 
 async def read_warnings(network: Network, kubeconfig: str | None) -> list[CheckResult]:
-    """Return the weaknesses that the objects of this operator's organizations show. Clusters that do not answer are left out."""
+    """Return the exposure warnings for this operator's organizations, skipping clusters that do not respond."""
     names = {organization.cluster for organization in network.organizations if organization.managed}
     clusters, _ = await connect_each(network, names, kubeconfig, connect_client)
     results: list[CheckResult] = []
@@ -102,7 +105,7 @@ async def read_warnings(network: Network, kubeconfig: str | None) -> list[CheckR
 async def _list_objects(
     access: ConnectedCluster, version: str, kind: str, namespace: str
 ) -> list[MutableObject] | None:
-    """The objects of a kind, without the values of Secrets. None if the user may not list them."""
+    """List the objects of a kind, with Secret values removed. Return None if the user is not allowed to list them."""
     fields = WITHOUT_HELM_RECORDS if kind == "Secret" else None
     try:
         items = await access.client.list(version, kind, namespace, fields=fields)
@@ -116,7 +119,10 @@ async def _list_objects(
 
 
 def add_remedy(network: Network, result: CheckResult, *, fails: bool) -> CheckResult:
-    """Return a warning about exposure with its remedy, as a failure if `fails`. Other results stay as they are."""
+    """Add a remedy to an exposure warning, and turn it into a failure if `fails` is set.
+
+    Return other results unchanged.
+    """
     if result.category != "exposure" or result.status != "warning":
         return result
     update: dict[str, str] = {"status": "failed"} if fails else {}

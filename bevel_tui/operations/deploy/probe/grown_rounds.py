@@ -1,8 +1,8 @@
-"""Reset the round timeouts of validators that have regained their quorum. A stall without a known loss of quorum is left alone.
+"""Reset the validators' round timeouts after they regain quorum. Stalls with no known loss of quorum are left alone.
 
-Validators without a quorum double their timeout in each round. Those that return begin with the first round, so they
-meet the others only after longer than the outage has lasted. A restart of all validators resets the timers. The ledger
-is stopped already, so they restart together.
+Without a quorum, validators double their timeout every round. Validators that come back start again at the first round,
+so catching up with the others takes longer than the outage itself. Restarting all validators resets the timers, and
+since the ledger is already halted, they can all restart at once.
 """
 
 from __future__ import annotations
@@ -24,16 +24,16 @@ from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 
-#: seconds between two readings
-_AGAIN = 2.0
-#: seconds for which restarted validators may make no block. The checks then report it
+#: Seconds between health checks.
+_POLL_INTERVAL_SECONDS = 2.0
+#: How long to wait for restarted validators to produce a block. After that, the checks report the failure.
 _TIMEOUT_SECONDS = 420.0
 
 
 async def end_grown_rounds(ctx: RunContext, step: Step) -> None:
-    """Restart the validators of a running network if their timeouts have grown. Raises ApiError.
+    """Restart the validators of a running network if their round timeouts have grown. Raises ApiError.
 
-    Only the step in the cluster of the first validator acts, so that they restart once.
+    Only the step in the first validator's cluster does this, so that they are restarted just once.
     """
     validators = list_validators(ctx) if platform(ctx.network.platform.type).checks().round_timers else []
     running = [node for node in validators if _was_installed(ctx, node)]
@@ -60,14 +60,14 @@ def _was_installed(ctx: RunContext, node: ReleaseStep) -> bool:
 
 
 def _may_still_change(health: Health) -> bool:
-    """Whether nodes that have just started may yet end a halt, or show its cause."""
+    """Return whether recently started nodes could still end the halt or reveal its cause."""
     if health.answer == "yes" or health.culprits or health.has_grown_rounds:
         return False
     return any(state.figures and state.settled > time.time() for state in health.nodes)
 
 
 def list_validators(ctx: RunContext) -> list[ReleaseStep]:
-    """The releases of all validators, those of other operators included."""
+    """Return the release steps of all validators, including those of other operators."""
     validator_ids = {step_id for step_id, role in find_roles(ctx.network).items() if role == "validator"}
     return [node for node in ctx.plan.steps if isinstance(node, ReleaseStep) and node.id in validator_ids]
 
@@ -75,19 +75,22 @@ def list_validators(ctx: RunContext) -> list[ReleaseStep]:
 async def restart_validators(
     ctx: RunContext, step: Step, validators: Sequence[ReleaseStep], has_blocks: Callable[[], Awaitable[bool]]
 ) -> None:
-    """Delete the pods of all validators and wait for a block. If other operators have some, only warn. Raises ApiError."""
-    foreign_names = [node.release for node in validators if not node.managed]
-    if foreign_names:
-        text = f"The ledger makes no blocks. If that lasts, ask all operators to restart their validators together: {', '.join(foreign_names)}."
+    """Delete all validators' pods and wait for a new block. Raises ApiError.
+
+    If some validators belong to other operators, emit a warning instead.
+    """
+    unmanaged_names = [node.release for node in validators if not node.managed]
+    if unmanaged_names:
+        text = f"The ledger is not producing blocks. If this persists, ask all operators to restart their validators together: {', '.join(unmanaged_names)}."
         ctx.emit(Notice(level="warning", step=step.id, cluster=step.cluster, text=text))
     elif not ctx.cancel.stopping.is_set():
-        text = "bevel-tui is restarting all validators, because their round timeouts have grown."
+        text = "Restarting all validators to reset their increased round timeouts."
         sets = tuple(locate_in_cluster(node.cluster, ref) for node in validators for ref in list_consensus_sets(node))
         ctx.emit(
             Notice(step=step.id, cluster=step.cluster, text=text, code="nodes-restart", is_effect=True, objects=sets)
         )
         await gather_all(_delete_pods(describe_validator(ctx, node)) for node in validators)
-        ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=("the validators to make a block",)))
+        ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=("the validators to produce a block",)))
         await wait_until(ctx, has_blocks, _TIMEOUT_SECONDS)
 
 
@@ -96,15 +99,15 @@ async def _delete_pods(node: NodePods) -> None:
 
 
 def describe_validator(ctx: RunContext, validator: ReleaseStep) -> NodePods:
-    """The pods of one of this operator's validators."""
+    """Return the `NodePods` for one of this operator's validators."""
     return NodePods.of_release(ctx.access(validator), ctx.network, validator, list_consensus_sets(validator))
 
 
 async def wait_until(ctx: RunContext, is_reached: Callable[[], Awaitable[bool]], seconds: float) -> bool:
-    """Whether a state is reached in time, and before the user stops the run."""
+    """Poll `is_reached` until it is true. Return False if `seconds` pass or the user stops the run first."""
     loop = asyncio.get_running_loop()
     deadline = loop.time() + seconds
     while not await is_reached():
-        if loop.time() > deadline or await ctx.cancel.pause(_AGAIN):
+        if loop.time() > deadline or await ctx.cancel.pause(_POLL_INTERVAL_SECONDS):
             return False
     return True

@@ -1,4 +1,7 @@
-"""The Ledger line of `check` and of a deployment: the `Health` of `status`, from a snapshot of only what that needs."""
+"""Compute the Ledger line for `check` and deployments.
+
+It uses the same `Health` as `status`, from a smaller snapshot.
+"""
 
 from __future__ import annotations
 
@@ -29,8 +32,8 @@ from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 from bevel_tui.tasks import gather_all, gather_or_stop
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
-#: seconds between two attempts
-_AGAIN = 5.0
+#: Seconds between attempts.
+_RETRY_INTERVAL_SECONDS = 5.0
 _SEVERITY = {"warning": 1, "failed": 2}
 
 
@@ -42,34 +45,34 @@ async def judge_ledger(
     *,
     holds_lease: bool = False,
 ) -> CheckResult:
-    """The check ``ledger-works``, after the other `results`.
+    """Run the ``ledger-works`` check, taking the `results` of the other checks into account.
 
-    It is repeated while it is worse than all of them, because nodes may have just started: a failure for `retry` seconds, and
-    a warning once. The contracts are asked after that, and only once.
+    Nodes may have only just started, so the check is retried while its result is worse than all the others: for up to
+    `retry` seconds on a failure, and once on a warning. The contracts are then queried once.
 
-    `holds_lease`: the caller is the run that changes the network.
+    Set `holds_lease` if the caller is the run that is changing the network.
     """
     loop = asyncio.get_running_loop()
     deadline = loop.time() + retry
     attempts = 0
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
-    # the other operators may deploy later
+    # Other operators may not have deployed their nodes yet.
     is_shared = holds_lease and not all(organization.managed for organization in proposal.network.organizations)
     while True:
         snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease)
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
         is_final = is_shared if line.status == "failed" else attempts > 1
-        if _SEVERITY.get(line.status, 0) <= worst_other or is_final or loop.time() + _AGAIN > deadline:
+        if _SEVERITY.get(line.status, 0) <= worst_other or is_final or loop.time() + _RETRY_INTERVAL_SECONDS > deadline:
             break
         end_observation()
-        await asyncio.sleep(_AGAIN)
-    (line,) = list_ledger_lines(await _add_contract_answers(snapshot, clusters))
+        await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
+    (line,) = list_ledger_lines(await _add_contract_responses(snapshot, clusters))
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if is_shared and is_new_failure else line
 
 
-async def _add_contract_answers(snapshot: Snapshot, clusters: Mapping[str, ConnectedCluster]) -> Snapshot:
+async def _add_contract_responses(snapshot: Snapshot, clusters: Mapping[str, ConnectedCluster]) -> Snapshot:
     (network,) = snapshot.networks
     health = judge_health(snapshot, network)
     answers = () if health.is_changing else await ask_contracts(health, network, _list_clients(clusters))
@@ -83,8 +86,11 @@ def _list_clients(clusters: Mapping[str, ConnectedCluster]) -> dict[str, Cluster
 async def find_first_cause(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult]
 ) -> Finding | None:
-    """The first cause of a broken path, as `diagnose` would give it for these `results`. For the run that holds the Lease."""
-    from bevel_tui.diagnosis.diagnose import diagnose  # a run whose checks pass needs no rules
+    """Return the root cause that `diagnose` would report for `results`, or None if the ledger is not impaired.
+
+    The caller must be the run that holds the Lease.
+    """
+    from bevel_tui.diagnosis.diagnose import diagnose  # imported lazily: only needed on failure
 
     snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=True)
     if not judge_health(snapshot, snapshot.networks[0]).is_impaired:
@@ -93,7 +99,7 @@ async def find_first_cause(
 
 
 async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health:
-    """The health of the nodes, for the run that holds the Lease."""
+    """Return the health of the network's nodes. The caller must be the run that holds the Lease."""
     snapshot = await _read_snapshot(proposal, clusters, (), holds_lease=True)
     return judge_health(snapshot, snapshot.networks[0])
 
@@ -133,7 +139,7 @@ async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, hold
     if not holds_lease:
         requests["Lease"] = ("coordination.k8s.io/v1", [HOME])
     lists = await gather_or_stop(*(_list_objects(access.client, kind, *request) for kind, request in requests.items()))
-    objects = {kind: several for kind, several in zip(requests, lists, strict=True) if several is not None}
+    objects = {kind: listed for kind, listed in zip(requests, lists, strict=True) if listed is not None}
     is_simulated = access.simulation is not None
     return ClusterSnapshot(
         access.name, time.time(), objects, context=access.context, simulated=is_simulated, namespaces=tuple(namespaces)
@@ -148,9 +154,9 @@ def _list_node_namespaces(network: NetworkFacts, cluster: str) -> list[str]:
 async def _list_objects(
     client: ClusterClient, kind: str, api_version: str, namespaces: Iterable[str]
 ) -> tuple[Object, ...] | None:
-    """None if they cannot be read."""
+    """List the objects of a kind across `namespaces`, or return None if they cannot be read."""
     try:
         lists = await gather_all(client.list(api_version, kind, name or None) for name in namespaces)
-        return tuple(obj for several in lists for obj in several)
+        return tuple(obj for listed in lists for obj in listed)
     except ApiError:
         return None

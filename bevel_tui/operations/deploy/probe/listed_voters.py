@@ -1,6 +1,6 @@
-"""Observe the ledger's own lists of voters, for a verdict that would otherwise say that its consensus has stopped.
+"""Read the ledger's own voter lists before reporting that consensus has stopped.
 
-A consensus that works needs no count. So bevel-tui sends none of these requests to a healthy network.
+Voters only need to be counted when consensus is not working, so these requests are never sent to a healthy network.
 """
 
 from __future__ import annotations
@@ -25,14 +25,14 @@ from bevel_tui.records.snapshot import ListedVoters
 
 
 def needs_listed_voters(health: Health) -> bool:
-    """Whether the lists can change the verdict, and a node can tell them."""
+    """Return whether the voter lists could change the verdict and there is a node to query for them."""
     return health.lacks_consensus and any(state.figures for state in health.nodes)
 
 
 async def read_listed_voters(
     network: Network, plan: Plan, past: PermanentFacts, clusters: Mapping[str, ConnectedCluster]
 ) -> tuple[ListedVoters, ...]:
-    """The field `voters` of `NetworkFacts`. The records count if the ledger does not answer within one timeout."""
+    """Return the value for `NetworkFacts.voters`, falling back to the records if the ledger does not respond in time."""
     from bevel_tui.operations.deploy.ledger_access import read_ledger_members
 
     def find_voters(running: Running) -> tuple[ListedVoters, ...]:

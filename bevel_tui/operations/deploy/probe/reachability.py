@@ -1,4 +1,4 @@
-"""The DNS gate and the final checks of a run. Connects `reachability` with the run's clusters."""
+"""Connect the `reachability` package to a run's clusters, to wait for DNS records and run the final checks."""
 
 from __future__ import annotations
 
@@ -44,21 +44,21 @@ from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 from bevel_tui.records.text.address_names import read_address
 from bevel_tui.tasks import gather_or_stop
 
-if TYPE_CHECKING:  # `status` neither writes records nor waits for them
+if TYPE_CHECKING:  # `status` never writes or waits for records, so don't make it import these
     from bevel_tui.reachability.dns.updates import Updater, UpdateResult
     from bevel_tui.reachability.dns.wait import GateState
     from bevel_tui.records.events import DnsRecord
 
-#: timeout in seconds for a name server when a run only determines the necessary changes
+#: The name server timeout, in seconds, when only previewing the changes to the records.
 FORESEE = 2.0
-#: seconds between two probes from inside; resolvers there may have cached a negative answer from before the records
-#: existed
-_AGAIN = 5.0
+#: Seconds between in-cluster probes. The cluster's resolvers may have cached a negative response from before the
+#: records existed.
+_RETRY_INTERVAL_SECONDS = 5.0
 _NO_PODS = "the preset disables pods for checks (probe.pods)"
 
 
-class _EndpointKeys:
-    """The certificates and tokens of a cluster's endpoints by their id, and the ports of a simulated cluster."""
+class _EndpointCredentials:
+    """The certificates and tokens of a cluster's endpoints, by endpoint ID, and the port routes of a simulated cluster."""
 
     def __init__(self, access: ConnectedCluster) -> None:
         self._access = access
@@ -72,13 +72,13 @@ class _EndpointKeys:
         self.routes.update((await read_dialer(self._access)).routes)
 
     async def read_when_ready(self, ready: Ready, endpoint: Endpoint | None) -> None:
-        """None of them exists before its component."""
+        """Wait for the endpoint's component to be ready, then read the credentials that it has created."""
         await ready(endpoint)
         await self.read([endpoint] if endpoint is not None else [])
 
 
 class _PodTest:
-    """What the probe pod of a cluster asks: the `paths` to all gateways, and the nodes beside it."""
+    """The checks that a cluster's probe pod runs against all gateways (`paths`) and against the cluster's own nodes."""
 
     def __init__(self, network: Network, checks: Checks, rounds: CheckRounds, cluster: str) -> None:
         self.earlier = cluster_paths.results_by_cluster(rounds.results)
@@ -95,7 +95,7 @@ class _PodTest:
         about_health = self._health.questions(self._own) if self._health else ()
         return [*chain(*self.paths.values()), *about_health, *services.questions(self._own, self._probes)]
 
-    def judge_own_nodes(self, report: PodReport) -> list[CheckResult]:
+    def evaluate_own_nodes(self, report: PodReport) -> list[CheckResult]:
         about_health = self._health.judge(report, self._own, self._other_nodes) if self._health else ()
         return [*services.judge(report, self._own, self._probes), *about_health]
 
@@ -108,8 +108,10 @@ class _PodTest:
 
 
 class LiveReachability:
-    """Implements `Reach` with a resolver and a dialer for each cluster. Simulated clusters provide the routes to
-    their names and ports."""
+    """Implements `Reachability` with one resolver and dialer per cluster.
+
+    Simulated clusters supply their own routes for hostnames and ports.
+    """
 
     def __init__(self, network: Network, options: RunOptions) -> None:
         self.report_retry: ReportRetry | None = None
@@ -119,15 +121,15 @@ class LiveReachability:
         self._checks = self._platform.checks()
         self._sockets = asyncio.Semaphore(SOCKETS)
         self._resolvers: dict[str, Resolver] = {}
-        #: cluster by address of its gateway, for all addresses read so far; the checks of all clusters share it
+        #: Maps every gateway address read so far to its cluster. Shared by the checks of all clusters.
         self._gateways: dict[str, str] = {}
-        #: clusters that were checked, by name
+        #: The clusters that have been checked, by name.
         self._checked: dict[str, ConnectedCluster] = {}
-        #: cluster and domain by the owner id of their external-dns
+        #: Maps each external-dns owner ID to its cluster and domain.
         self._owners: dict[str, tuple[str, str]] = {}
-        #: whether a DNS step has waited for names; only a deployment starts pods without being asked
+        #: Whether a DNS step has waited for hostnames. Only deployments start pods without an explicit request.
         self._is_deploying = False
-        #: the address at which the checks have found each host; this machine may not resolve it
+        #: The address that the checks found for each host, which this machine may be unable to resolve itself.
         self._host_addresses: dict[str, str] = {}
 
     def _choose_resolver(self, access: ConnectedCluster) -> Resolver:
@@ -138,7 +140,7 @@ class LiveReachability:
     async def gate(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
     ) -> AsyncGenerator[GateState]:
-        """Report the state of the domain until it leads to the gateway."""
+        """Yield the domain's DNS state repeatedly until it points to the gateway."""
         from bevel_tui.reachability.dns.wait import PATIENCE, gate
         from bevel_tui.reachability.dns.zone_changes import read_changes
 
@@ -156,7 +158,7 @@ class LiveReachability:
             resolver=replace(resolver, pods=pods),
             mode=step.mode,
             ttl=self._network.dns.ttl,
-            # Simulated records appear in simulated time, so query more often.
+            # Simulated records appear in simulated time, so poll more often.
             first=0.2 if simulated else 1.0,
             longest=1.0 if simulated else 5.0,
             patience=PATIENCE if patience is None else patience,
@@ -176,7 +178,10 @@ class LiveReachability:
     def _prepare_pods(
         self, access: ConnectedCluster, hosts: Iterable[str], addresses: Sequence[str], *, in_background: bool = False
     ) -> PodNames | None:
-        """The cluster's own view of names, if this run may start pods. Simulated pods have the same name server as this machine."""
+        """Return a resolver that looks up hostnames from inside the cluster, or None if this run cannot start pods.
+
+        Simulated clusters do not need one, because their pods use the same name server as this machine.
+        """
         place = place_in(self._network, access.name)
         vantage = self._options.vantage
         may_start = vantage != "here" and (vantage is not None or self._is_deploying)
@@ -198,25 +203,25 @@ class LiveReachability:
     async def publish(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
     ) -> UpdateResult:
-        """Write the records. The sandbox's server accepts unsigned updates, so that a rehearsal needs no key."""
+        """Write the domain's records. The sandbox's server accepts unsigned updates, so rehearsals need no key."""
         updater = self._make_updater(access, step, secret)
         return await updater.publish(step.domain, self.records(step, addresses), self._network.name, friends)
 
     async def foresee(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
     ) -> UpdateResult:
-        """The changes that `publish` would make now. The queries need no key."""
+        """Return the changes that `publish` would make now. This does not need the update key."""
         updater = self._make_updater(access, step, "", timeout=FORESEE)
         return await updater.foresee(step.domain, self.records(step, addresses), self._network.name, friends)
 
     async def withdraw(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str
     ) -> UpdateResult:
-        """Remove the records."""
+        """Remove the domain's records from its zone."""
         return await self._make_updater(access, step, secret).withdraw(step.domain, self._network.name, addresses)
 
     async def published(self, access: ConnectedCluster, step: DnsStep) -> bool:
-        """Whether the record that marks bevel-tui's changes exists."""
+        """Return whether the zone contains the marker record that bevel-tui writes with its changes."""
         return await self._make_updater(access, step, "").marked(step.domain)
 
     def _make_updater(self, access: ConnectedCluster, step: DnsStep, secret: str, timeout: float = 5.0) -> Updater:
@@ -230,9 +235,9 @@ class LiveReachability:
         return Updater(make_dialer(access), step.update.server, key, timeout)
 
     async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
-        """Whether the domain leads to the gateway. None if no authoritative server answers.
+        """Return whether the domain points to the gateway, or None if no authoritative server responds.
 
-        Queries a name without a record of its own, so that the wildcard record answers.
+        The query uses a hostname with no record of its own, so that it matches the wildcard record.
         """
         resolver = self._choose_resolver(access)
         lookup = await resolver.lookup(f"{PROBE_LABEL}.{step.domain}")
@@ -247,7 +252,7 @@ class LiveReachability:
     async def try_gateway(
         self, access: ConnectedCluster, endpoints: Sequence[Endpoint], addresses: Sequence[str]
     ) -> dict[str, str]:
-        """Ask endpoints at these addresses, wherever their names lead. Return the failures by endpoint id."""
+        """Probe the endpoints directly at `addresses`, bypassing DNS, and return the failures by endpoint ID."""
         probes = {**CONNECTIONS, **self._checks.probes, **self._checks.preliminary_probes}
         failures: dict[str, str] = {}
 
@@ -262,7 +267,7 @@ class LiveReachability:
         return failures
 
     async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
-        """Check the external-dns that should create a domain's records. Raises ApiError."""
+        """Check the external-dns controller that should create a domain's records. Raises ApiError."""
         return await self._check_external_dns(access, step.domain, gateway)
 
     async def _check_external_dns(self, access: ConnectedCluster, domain: str, gateway: AddressStep) -> CheckResult:
@@ -271,7 +276,7 @@ class LiveReachability:
         return await check_external_dns(access, domain, gateway, self._choose_resolver(access), self._owners)
 
     def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
-        """The records that the domain's zone must contain."""
+        """Return the records that the domain's zone must contain."""
         return records(step.domain, addresses, self._network.dns.ttl, step.hosts, step.mode)
 
     async def check(
@@ -284,7 +289,7 @@ class LiveReachability:
         settled: bool = False,
         ready: Ready | None = None,
     ) -> AsyncIterator[CheckResult]:
-        """Run all checks of a cluster's endpoints, and repeat failed ones for `retry` seconds. Raises ApiError."""
+        """Run all checks on a cluster's endpoints, retrying failures for `retry` seconds. Raises ApiError."""
         questions = self._checks.nodes(self._network, settled, False)
         probes = self._checks.probes if settled else {**self._checks.probes, **self._checks.preliminary_probes}
         fails = self._options.fail_on_exposure
@@ -315,7 +320,7 @@ class LiveReachability:
         uses_external_dns = self._network.dns_mode(self._network.cluster(step.cluster)) == "external-dns"
         if uses_external_dns and gateway is not None and addresses and step.domain:
             yield await self._check_external_dns(access, step.domain, gateway)
-        keys = _EndpointKeys(access)
+        keys = _EndpointCredentials(access)
         await keys.read(step.endpoints if ready is None else ())
         pods = self._prepare_pods(access, (endpoint.host for endpoint in step.endpoints if endpoint.exposed), addresses)
         results = check_cluster(
@@ -345,43 +350,42 @@ class LiveReachability:
         )
         try:
             async for result in results:
-                self._note_address(result)
+                self._remember_address(result)
                 yield result
         finally:
             if pods is not None:
                 await pods.close()
 
-    def _note_address(self, result: CheckResult) -> None:
+    def _remember_address(self, result: CheckResult) -> None:
         if result.id == "dns-address" and result.status != "failed" and "addresses" in result.facts:
             self._host_addresses[result.target] = result.facts["addresses"].split()[0]
 
     def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
-        """Compare the nodes of a cluster with those of all others: whether they have the same ledger, its state, and
-        missing peers."""
+        """Compare a cluster's nodes with all others to detect a different ledger, diverging state or missing peers."""
         return [result for compare in self._checks.compare for result in compare(rounds.results, cluster)]
 
     async def transactions(self, rounds: CheckRounds) -> list[CheckResult]:
-        """Send the platform's transactions without value, and return one result for each kind."""
+        """Send the platform's zero-value test transactions, and return one result for each kind."""
         results = []
         has_routes = self._network.exposure.rpc != "none"
         pod_transaction = self._checks.pod_transaction if has_routes else self._checks.transaction_inside
         if self._checks.transaction is not None:
             nodes = await self._list_reached_nodes(rounds)
             if has_routes:
-                results.append(await self._between_nodes(rounds, nodes, self._checks.transaction))
+                results.append(await self._send_between_nodes(rounds, nodes, self._checks.transaction))
             if self._checks.private_transaction is not None:
                 reports = list(rounds.reports.values())
                 private = await self._checks.private_transaction(self._network, nodes, reports, rounds.endpoints)
                 results += [private] if private is not None else []
         if pod_transaction is not None:
-            results.append(await pod_transaction(self._network, self._offer_pods()))
+            results.append(await pod_transaction(self._network, self._make_pod_runner()))
         if not results:
             reason = self._checks.no_transaction or f"bevel-tui cannot send a transaction on {self._platform.title}"
-            results.append(self._nothing_sent(rounds, reason))
+            results.append(self._describe_nothing_sent(rounds, reason))
         return results
 
-    def _offer_pods(self) -> PodRunner:
-        from bevel_tui.clusters.pod_commands import ClusterPods  # `status` starts no pods
+    def _make_pod_runner(self) -> PodRunner:
+        from bevel_tui.clusters.pod_commands import ClusterPods  # `status` never starts pods
 
         unwanted = "" if self._network.probe.pods else _NO_PODS
         if self._options.vantage == "here":
@@ -389,7 +393,7 @@ class LiveReachability:
         return ClusterPods(self._network, self._checked, unwanted)
 
     async def _list_reached_nodes(self, rounds: CheckRounds) -> list[ReachedNode]:
-        """The nodes that accept transactions and answer from here."""
+        """Return the nodes that accept transactions and are reachable from this machine."""
         answered = {r.target for r in rounds.results if r.id == "protocol" and r.status == "ok"}
         return [
             ReachedNode(endpoint, await self._open_interface(self._checked[cluster], endpoint))
@@ -398,22 +402,22 @@ class LiveReachability:
             if endpoint.probe == self._checks.transaction_probe and endpoint.exposed and endpoint.url in answered
         ]
 
-    async def _between_nodes(
+    async def _send_between_nodes(
         self, rounds: CheckRounds, reached: Sequence[ReachedNode], send: BetweenNodes
     ) -> CheckResult:
-        """Send a transaction from one cluster to all others, or between two nodes of a single cluster."""
+        """Send a transaction from one cluster to all others, or between two nodes if there is only one cluster."""
         nodes = [node.interface for node in reached]
         receivers = [node for node in nodes[1:] if node.cluster != nodes[0].cluster] or nodes[1:]
         if not receivers:
-            return self._nothing_sent(rounds, "fewer than two nodes are reachable from this machine")
+            return self._describe_nothing_sent(rounds, "fewer than two nodes are reachable from this machine")
         one_each = {node.cluster: node for node in reversed(receivers)}
         return await send(self._network, nodes[0], list(one_each.values()))
 
-    def _nothing_sent(self, rounds: CheckRounds, reason: str) -> CheckResult:
+    def _describe_nothing_sent(self, rounds: CheckRounds, reason: str) -> CheckResult:
         return nothing_sent(self._network, min(rounds.endpoints, default=self._network.clusters[0].name), reason)
 
     async def _open_interface(self, access: ConnectedCluster, endpoint: Endpoint) -> NodeInterface:
-        """A node's interface, with the same connection as in `check_cluster`."""
+        """Return an interface to a node, connecting in the same way as `check_cluster`."""
         dialer = await read_dialer(access)
         is_direct = f"{endpoint.host}:{endpoint.port}" in dialer.routes or is_ip(endpoint.host)
         via = endpoint.host if is_direct else self._host_addresses.get(endpoint.host)
@@ -429,9 +433,9 @@ class LiveReachability:
     async def settled(
         self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, retry: float
     ) -> AsyncIterator[CheckResult]:
-        """Repeat the checks of a cluster's nodes, peers and blocks that `check` may have run too early.
+        """Repeat the node, peer and block checks that `check` may have run before the cluster had settled.
 
-        Nodes of other operators may start later, so they are not reported as missing.
+        Other operators' nodes may start later, so they are not reported as missing.
         """
         repeated_probes = self._checks.asked_again(self._network)
         nodes = tuple(endpoint for endpoint in step.endpoints if endpoint.probe in repeated_probes)
@@ -445,10 +449,10 @@ class LiveReachability:
     async def inside(
         self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
     ) -> AsyncIterator[CheckResult]:
-        """Check every gateway from a pod of the cluster. Yields the results, including the cluster's row of the matrix."""
+        """Check every gateway from a pod in the cluster, and yield the results, including its row of the matrix."""
         test = _PodTest(self._network, self._checks, rounds, access.name)
         report = await self._repeat_probe(access, test, retry)
-        for result in test.judge_own_nodes(report):
+        for result in test.evaluate_own_nodes(report):
             yield result
         rounds.reports[access.name] = report
         rounds.inside.leave(step)
@@ -466,17 +470,20 @@ class LiveReachability:
         is_repeated = False
         while True:
             report = await self._run_probe(access, test.list_questions())
-            is_last = not test.may_heal(report) or loop.time() + _AGAIN > deadline
+            is_last = not test.may_heal(report) or loop.time() + _RETRY_INTERVAL_SECONDS > deadline
             is_repeated |= not is_last
             if is_repeated and self.report_retry is not None:
-                for result in (*test.judge_own_nodes(report), *cluster_paths.judge([report], test.paths, test.earlier)):
+                for result in (
+                    *test.evaluate_own_nodes(report),
+                    *cluster_paths.judge([report], test.paths, test.earlier),
+                ):
                     self.report_retry(result, max(0.0, deadline - loop.time()))
             if is_last:
                 return report
-            await asyncio.sleep(_AGAIN)
+            await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
 
     async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
-        """Resolve these names in a pod in `namespace`."""
+        """Resolve `names` from a pod in `namespace`."""
         return await self._run_probe(access, [HostQuestion(name) for name in names], namespace)
 
     async def _run_probe(
@@ -487,14 +494,14 @@ class LiveReachability:
             reason = "none of your organizations is in this cluster" if self._network.probe.pods else _NO_PODS
             return PodReport(access.name, problem=Problem(reason))
         if not questions and not namespace:
-            problem = Problem("none of the network's host names resolves")
+            problem = Problem("none of the network's hostnames can be resolved")
             return PodReport(access.name, namespace=place.namespace, problem=problem)
         place = replace(place, namespace=namespace or place.namespace)
         return await run_probe(access, self._network, place, questions, patience=self._network.probe.timeout)
 
     async def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:
-        """Check another operator's cluster from here. Failures are warnings. Raises ApiError."""
-        # nodes with a token tell their blocks only to an operator who can read it
+        """Check another operator's cluster from this machine, reporting failures as warnings. Raises ApiError."""
+        # Nodes that require a token only report their blocks to an operator who can read that token.
         tokens = await read_tokens(near, step.endpoints) if near.name == step.cluster else {}
         trust = await read_ca_certificates(near, (endpoint for endpoint in step.endpoints if endpoint.id in tokens))
         async for result in check_cluster(
@@ -519,7 +526,7 @@ class LiveReachability:
 async def _read_gateway(
     access: ConnectedCluster, gateway: AddressStep | None
 ) -> tuple[tuple[str, ...], tuple[int, ...] | None, str]:
-    """The addresses of a cluster's gateway, its ports (None without a Service), and its name."""
+    """Return a cluster gateway's addresses, its ports (None if it has no Service) and its name."""
     if gateway is None:
         return (), None, "gateway"
     name = f"{gateway.service.namespace}/{gateway.service.name}"

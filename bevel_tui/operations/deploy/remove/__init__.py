@@ -1,1 +1,1 @@
-"""Removal of a network, and rollback of a run. Both use the same order and the same steps."""
+"""Removing a network and rolling back a run, which share the same steps and order."""

@@ -1,15 +1,15 @@
-"""Removal of a network in a safe order. Data that the ledger needs is only deleted on request.
+"""Remove a network in a safe order, deleting ledger data only on request.
 
-Releases are removed in the reverse order of their installation. The first release of a namespace is removed last,
-because it owns the ServiceAccount and the scripts that the hooks of all other releases use. Gateways are removed when
-no other release needs them. Releases that another program applies, such as Argo CD, stay: it would create them again.
+Releases are removed in reverse order of installation. A namespace's first release goes last, because it owns the
+ServiceAccount and the scripts that the other releases' hooks use. Gateways are removed once no other release needs
+them. Releases managed by another tool, such as Argo CD, are left alone, because that tool would recreate them.
 
-Ledger data (volumes, key Secrets, genesis, namespaces) stays unless `purge_data` is set. To ensure this, releases are
-removed without their pre-delete hooks: in Bevel's charts these delete keys, sometimes also those of other releases.
-With `purge_data` the hooks run, because they also clean up Vault.
+Ledger data (volumes, key Secrets, genesis and namespaces) is retained unless `purge_data` is set. To guarantee this,
+releases are uninstalled without their pre-delete hooks, which in Bevel's charts delete keys, sometimes even those of
+other releases. With `purge_data`, the hooks do run, because they also clean up Vault.
 
-`loss_gate` decides what else stays: the data of another network, and shared parts that others still need. `Removal`
-does only what the gate's permit allows.
+`loss_gate` decides what else is retained, such as another network's data and shared components that are still in use.
+`Removal` only does what the gate's permit allows.
 """
 
 from __future__ import annotations
@@ -57,23 +57,24 @@ from bevel_tui.tasks import gather_all
 
 _HOOK_TIMEOUT = 120
 _RETRY = "Run the same command again. It skips objects that have already been removed."
-#: timeout in seconds for the API server to delete the objects of a kind
+#: Seconds to wait for the API server to delete a CustomResourceDefinition and its objects.
 DEFINITION_GONE = 120.0
-#: timeout in seconds for a deleted claim; longer than the grace period of its pod
+#: Seconds to wait for a deleted claim to disappear. This is longer than its pod's grace period.
 CLAIM_GONE = 120.0
 
 
 async def read_installed_releases(run: Run, steps: Sequence[Step]) -> InstalledReleases:
-    """Return `list_installed_releases` from a new observation. Raises BevelError."""
+    """Read the clusters afresh and return which of the steps' releases are installed. Raises BevelError."""
     return await run.evaluate(lambda running: list_installed_releases(running, steps))
 
 
 async def delete_records(
     access: ConnectedCluster, network: str, permit: Permit, last_inventory: Mapping[str, str]
 ) -> None:
-    """Delete the inventory. With a permit, also delete the other records, and bevel-tui's namespace if it has none left.
+    """Delete a network's inventory from a cluster, and its other records too if `permit` allows it. Raises ApiError.
 
-    Without a permit, the network is stopped, and its founding record keeps `last_inventory`. Raises ApiError.
+    If the other records are deleted, bevel-tui's namespace is also deleted once it holds no more records. Otherwise,
+    the network counts as stopped, and `last_inventory` is saved in its founding record.
     """
     client = access.client
     if not permit.allows("delete", records_id(access.name)):
@@ -92,10 +93,10 @@ async def delete_records(
 
 @dataclass
 class Removal:
-    """Performs removals.
+    """Removes the releases and objects of a set of steps.
 
-    `permit` says which steps are removed, and which of them lose their data. `kept` are objects that other steps need, by
-    cluster. `cancel` stops the removal.
+    `permit` determines which steps are removed and which of them also lose their data. `kept` holds the (cluster,
+    object) pairs that other steps still need. `cancel` stops the removal.
     """
 
     run: Run
@@ -104,14 +105,17 @@ class Removal:
     permit: Permit
     cancel: Cancellation
     kept: frozenset[tuple[str, ObjectRef]] = frozenset()
-    #: False: no chart hook runs even when data is deleted, because hooks also change Vault and the ledger
+    #: If False, chart hooks are skipped even when deleting data, because they also change Vault and the ledger.
     runs_hooks: bool = True
-    #: (cluster, namespace) of releases that other programs apply
-    _staying: set[tuple[str, str]] = field(default_factory=set)
+    #: The (cluster, namespace) pairs that contain releases managed by other tools.
+    _retained_namespaces: set[tuple[str, str]] = field(default_factory=set)
     _deleted_claims: set[tuple[str, ObjectRef]] = field(default_factory=set)
 
     async def carry_out(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
-        """Remove the steps of `order`, each after its `needs`. The run must know these steps."""
+        """Remove the steps in `order`, each after those it `needs`.
+
+        The steps must already be registered with the run.
+        """
         needs = put_needs_first({step.id: needs[step.id] for step in order})
         self.run.progress.needs.update(needs)
         options = self.run.options
@@ -122,11 +126,14 @@ class Removal:
         capacity = {"helm": options.helm_processes}
         capacity.update({f"helm/{name}": options.helm_per_cluster for name in self.run.clusters})
         await execute(tasks, self._remove_step, capacity=capacity, cancel=self.cancel, observe=self.run.report_step)
-        # at the end, so that no release waits for the pods of another one
+        # Wait for the claims last, so that no release has to wait for another release's pods.
         await gather_all(self._wait_for_claim(cluster, claim) for cluster, claim in self._deleted_claims)
 
     async def _wait_for_claim(self, cluster: str, claim: ObjectRef) -> None:
-        """Wait until a deleted claim is gone, or warn. Kubernetes keeps it until the last pod that uses it has ended."""
+        """Wait for a deleted claim to disappear, and warn if it does not.
+
+        It remains until the last pod using it exits.
+        """
         access = self.run.clusters[cluster]
         with contextlib.suppress(ApiError):
             is_gone = await self.cancel.unless_stopped(until_gone(access.client, claim), CLAIM_GONE)
@@ -141,8 +148,11 @@ class Removal:
     async def _remove_step(self, task: Task, hold: TaskHold) -> Result:
         step = self.run.progress.steps[task.id]
         if not self.permit.allows("uninstall", step.id):
-            shares = (v for v in self.run.proposal.refusals if v.row.outcome == "share" and step.id in v.effect.steps)
-            return Result("unchanged", f"stays: {next((refusal.reason for refusal in shares), 'it is still needed')}")
+            refusals = self.run.proposal.refusals
+            shares = (each for each in refusals if each.row.outcome == "share" and step.id in each.effect.steps)
+            return Result(
+                "unchanged", f"retained: {next((refusal.reason for refusal in shares), 'it is still needed')}"
+            )
         access = self.run.clusters[cluster_of(step)]
         try:
             with self.permit.use(step.id, access.context, (step_object(step) or step).namespace):
@@ -167,10 +177,10 @@ class Removal:
 
     async def _remove_release(self, step: ReleaseStep, access: ConnectedCluster) -> Result:
         records = self.found.get(locate_release(step), ())
-        staying = await self._find_reason_to_stay(step, records)
-        if staying:
-            self._staying.add((step.cluster, str(step.namespace)))
-            return staying
+        retained = await self._find_reason_to_retain(step, records)
+        if retained:
+            self._retained_namespaces.add((step.cluster, str(step.namespace)))
+            return retained
         purge = self.permit.allows("delete", step.id)
         if records:
             await aggregated_roles.remove(access.client, step)
@@ -184,21 +194,25 @@ class Removal:
             has_changed |= await self._delete_data(step, access)
         return Result("ok" if has_changed else "unchanged")
 
-    async def _find_reason_to_stay(self, step: ReleaseStep, records: tuple[Record, ...]) -> Result | None:
+    async def _find_reason_to_retain(self, step: ReleaseStep, records: tuple[Record, ...]) -> Result | None:
         applied = await self.run.evaluate(lambda now: find_applying_program(now, step, records))
         if applied is not None:
-            return Result("unchanged", f"stays: {applied.program} applies it", kept_by=applied.program)
+            return Result("unchanged", f"retained: managed by {applied.program}", kept_by=applied.program)
         if records and not is_removable(self.run.proposal, step, records):
-            return Result("unchanged", "stays: bevel-tui did not create it")
+            return Result("unchanged", "retained: not created by bevel-tui")
         return None
 
     def _needs_hooks(self, step: ReleaseStep, records: Iterable[Record]) -> bool:
-        """Whether the removal hooks have work to do. Those of a release that never worked fail likewise, and Helm waits for them."""
+        """Return whether to run the release's removal hooks.
+
+        They are skipped for a release that never worked, because they would fail too and Helm would wait for them.
+        """
         if not self.runs_hooks or not any(record.status in {"deployed", "superseded"} for record in records):
             return False
         if self.run.command.name != "deploy" or self.run.network.vault is not None:
             return True
-        # an organization leaves: without Vault, its hooks only delete objects of a namespace that is deleted anyway
+        # An organization is leaving. Without Vault, its hooks only delete objects in a namespace that may be deleted
+        # anyway.
         place = (step.cluster, step.namespace)
         namespaces = (each for each in self.run.proposal.removed if isinstance(each, NamespaceStep))
         return all((namespace.cluster, namespace.namespace) != place for namespace in namespaces)
@@ -208,8 +222,8 @@ class Removal:
         outcome = check_response(await _run_helm(self.driver, operation))
         if not outcome.ok and hooks and outcome.reason not in {"cancelled", "killed"}:
             text = (
-                f"The removal hooks for {step.namespace}/{step.release} failed ({outcome.error}). bevel-tui "
-                f"is removing the release without running its hooks."
+                f"The removal hooks for {step.namespace}/{step.release} failed ({outcome.error}). "
+                "Removing the release without them."
             )
             self.run.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text))
             outcome = check_response(await _run_helm(self.driver, replace(operation, keep_hooks=False)))
@@ -235,7 +249,10 @@ class Removal:
         return None
 
     async def _delete_data(self, step: ReleaseStep, access: ConnectedCluster) -> bool:
-        """Delete the volumes of the release's StatefulSets and all objects that its pods created."""
+        """Delete the claims of the release's StatefulSets and the objects its pods created.
+
+        Return whether any existed.
+        """
         has_changed = False
         for claim in await self.run.evaluate(lambda now: now.claims_of(step)):
             has_changed = await access.client.delete(claim) or has_changed
@@ -248,7 +265,7 @@ class Removal:
     async def _delete_object(self, step: Step, access: ConnectedCluster) -> Result:
         ref = step_object(step)
         if ref is None or not self.permit.allows("delete", step.id):
-            return Result("unchanged")  # the remaining ledger data needs these keys
+            return Result("unchanged")  # the retained ledger data needs these keys
         existing_object = await access.client.get(ref)
         if existing_object is None or not is_ours(existing_object, self.run.plan.network_name):
             return Result("unchanged")
@@ -256,9 +273,9 @@ class Removal:
         return Result("ok")
 
     async def _delete_namespace(self, step: NamespaceStep, access: ConnectedCluster) -> Result:
-        """Delete the namespace and wait until it is gone, if the permit allows it and bevel-tui created it."""
-        if (step.cluster, str(step.namespace)) in self._staying:
-            return Result("unchanged", "stays: it contains releases installed by another program")
+        """Delete the namespace and wait until it is gone, provided that the permit allows it and bevel-tui created it."""
+        if (step.cluster, str(step.namespace)) in self._retained_namespaces:
+            return Result("unchanged", "retained: contains releases installed by another tool")
         ref = ObjectRef("v1", "Namespace", str(step.namespace))
         existing_namespace = await access.client.get(ref) if self.permit.allows("delete", step.id) else None
         if existing_namespace is None:
@@ -266,7 +283,8 @@ class Removal:
         if not is_ours(existing_namespace, self.run.plan.network_name):
             return await self._delete_contract_objects(step, access)
         await access.client.delete(ref, uid=existing_namespace["metadata"].get("uid"))
-        # the namespace outlives its claims, and the right to read them may end with it
+        # No need to wait for these claims: they go before the namespace does, and permission to read them may go with
+        # it.
         self._deleted_claims -= {(step.cluster, c) for _, c in self._deleted_claims if c.namespace == step.namespace}
         self._report_wait(step, ref)
         if not await self.cancel.unless_stopped(until_gone(access.client, ref)):
@@ -274,7 +292,7 @@ class Removal:
         return Result("ok")
 
     async def _delete_contract_objects(self, step: NamespaceStep, access: ConnectedCluster) -> Result:
-        """Delete the signing account and the records of contracts from a namespace that stays."""
+        """Delete the signing account and contract records from a namespace that is being retained."""
         labels = f"{FOR_CONTRACTS},{NETWORK}={self.run.plan.network_name}"
         outcome: Literal["ok", "unchanged"] = "unchanged"
         for kind in ("Secret", "ConfigMap"):
@@ -288,10 +306,9 @@ class Removal:
         self.run.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
 
     async def _definitions_gone(self, step: ReleaseStep, access: ConnectedCluster) -> Result | None:
-        """Wait until the release's CustomResourceDefinitions are deleted.
+        """Wait until the release's CustomResourceDefinitions are gone. Return None on success, or the step's result.
 
-        The API server first deletes all their objects. A deployment during that time would create objects that are then
-        deleted.
+        The API server deletes all of their objects first, including any that a new deployment creates in the meantime.
         """
         refs = await list_deleted_definitions(access.client, step)
         if not refs:
@@ -300,7 +317,7 @@ class Removal:
         if await self.cancel.unless_stopped(wait_for_definitions(access.client, refs), DEFINITION_GONE):
             return None
         if self.cancel.stopping.is_set():
-            return Result("cancelled", "stopped while definitions were being deleted")
+            return Result("cancelled", "stopped while CRDs were being deleted")
         names = ", ".join(ref.name for ref in await list_deleted_definitions(access.client, step))
         return Result.failed(
             f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
@@ -309,16 +326,17 @@ class Removal:
 
 
 async def _delete_hooks(step: ReleaseStep, access: ConnectedCluster) -> bool:
-    """Completed hooks are not removed with the release. A later installation must not find their old results."""
+    """Delete the release's hook Jobs and pods, which Helm leaves behind, so a later install won't see stale results."""
     hooks = [item.ref for item in step.expects if item.hook and item.ref.kind in {"Job", "Pod"}]
     deletions = [await access.client.delete(hook) for hook in (*hooks, *step.earlier_hooks)]
     return any(deletions)
 
 
 async def _delete_replaced_config_maps(step: ReleaseStep, access: ConnectedCluster) -> None:
-    """Delete the ConfigMaps of an uninstalled release that Helm has left, because they would block its next installation.
+    """Delete the ConfigMaps that Helm left behind on uninstall, because they would block the next installation.
 
-    Hooks of nodes rewrite them with `kubectl replace`, which drops Helm's marks [besu-node/templates/node-hooks-pre-delete.yaml].
+    Node hooks rewrite them with `kubectl replace`, which drops Helm's ownership metadata
+    [besu-node/templates/node-hooks-pre-delete.yaml].
     """
     if step.origin != "ledger" or step.decided is not None:
         return
@@ -330,7 +348,7 @@ async def _delete_replaced_config_maps(step: ReleaseStep, access: ConnectedClust
 
 
 async def _run_helm(driver: HelmDriver, operation: HelmOperation) -> HelmOutcome:
-    """Run one Helm operation, and end it cleanly if this task is cancelled."""
+    """Run a Helm operation, stopping it gracefully if this task is cancelled."""
     stop = asyncio.Event()
     task = asyncio.create_task(driver.run(operation, cancel=stop))
     try:

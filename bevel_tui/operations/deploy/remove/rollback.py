@@ -1,8 +1,8 @@
-"""Rollback of a run: removes the objects that the run created, and no others. It uses the order and steps of a removal.
+"""Roll back a run by removing only the objects that it created, using the same steps and order as `destroy`.
 
-A release that found volumes or key Secrets of an earlier installation is removed without its removal hooks, and this
-data stays. Upgraded and repaired releases stay as they are, because their previous state cannot be restored safely
-(charts of ledgers do not support downgrades).
+If a release reused volumes or key Secrets from an earlier installation, it is removed without its hooks so that the
+data survives. Upgraded and repaired releases are left as they are, because the ledger charts do not support downgrades
+and their previous state cannot be restored safely.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ from bevel_tui.tasks import gather_all, run_tasks
 
 
 async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str, str] | None]) -> None:
-    """Remove the objects of the steps in `Progress.created`.
+    """Remove the objects created by the steps in `Progress.created`.
 
-    `before` has the inventory of each cluster before the run. A second stop request also ends the rollback; the next
-    run finds the remaining objects. Raises BevelError for clusters that do not respond.
+    `before` holds each cluster's inventory from before the run. A second stop request aborts the rollback, and the next
+    run picks up whatever remains. Raises BevelError if a cluster does not respond.
     """
     run.progress.rolled_back = True
     order = removal_order([step for step in run.plan.steps if step.id in ctx.progress.created])
@@ -53,7 +53,7 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
 
 
 def _rename_needs(steps: Sequence[Step], needs: Mapping[str, tuple[str, ...]]) -> dict[str, tuple[str, ...]]:
-    """Return the needs among `steps`, with the ids that the steps have as removals."""
+    """Return the dependencies among `steps`, rewritten to use the steps' removal IDs."""
     step_ids = [step.id for step in steps]
     return {
         PREFIX + name: tuple(PREFIX + need for need in needs.get(name, ()) if need in step_ids) for name in step_ids
@@ -61,7 +61,7 @@ def _rename_needs(steps: Sequence[Step], needs: Mapping[str, tuple[str, ...]]) -
 
 
 async def _issue_permit(run: Run, steps: tuple[Step, ...]) -> Permit:
-    """Return what the rollback may remove, and say what stays."""
+    """Return the permit for the rollback, and warn about anything that will be retained."""
     inherited = {PREFIX + name for name in run.progress.inherited}
     founded = {name for name, stored in run.proposal.running.records.items() if stored.founding}
     changes = await run.evaluate(
@@ -81,7 +81,10 @@ async def _forward_abort(run_cancel: Cancellation, cancel: Cancellation) -> None
 async def _restore_inventory(
     ctx: RunContext, cluster: str, data: Mapping[str, str] | None, permit: Permit, kept: Mapping[str, str]
 ) -> None:
-    """Restore the previous inventory, or delete it if there was none. A network that was stopped gets `kept` back."""
+    """Restore the previous inventory, or delete the new one if there was none.
+
+    If the network was stopped before the run, `kept` is saved as its last inventory again.
+    """
     client = ctx.clusters[cluster].client
     network = ctx.plan.network_name
     with contextlib.suppress(ApiError, BevelError):

@@ -1,1 +1,1 @@
-"""The frame that all steps share: scheduler, context, events and results. It knows no kind of step."""
+"""The infrastructure that all steps share: scheduler, context, events and results. It is independent of step kinds."""

@@ -1,4 +1,7 @@
-"""What a run needs from `operations.deploy.backends`. The real backends import steps, which the frame of a run must not know."""
+"""The interface of `operations.deploy.backends`.
+
+It is defined separately because the real backends import step modules, which the `run` package must not depend on.
+"""
 
 from __future__ import annotations
 
@@ -20,24 +23,24 @@ MemberSource = Callable[[Mapping[str, ConnectedCluster], LedgerMembers], Awaitab
 
 
 class BackendFactories(Protocol):
-    """Each factory is called once per run and may raise BevelError."""
+    """Factories for a run's backends. Each is called once per run and may raise BevelError."""
 
     @property
     def connect(self) -> Connect:
-        """Opens the client of a cluster."""
+        """The function that opens a client for a cluster."""
 
     @property
     def driver(self) -> Callable[[RunOptions, Mapping[str, str]], Awaitable[HelmDriver]]:
-        """Chooses Helm, for the environment of its processes."""
+        """The function that chooses a Helm driver, given the environment for Helm processes."""
 
     @property
     def charts(self) -> Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider]:
-        """Makes the source of charts."""
+        """The function that creates the chart provider."""
 
     @property
     def reach(self) -> Callable[[Network, RunOptions], Reachability]:
-        """Makes the checks."""
+        """The function that creates the reachability checks."""
 
     @property
     def members(self) -> MemberSource:
-        """Asks the ledger for its members."""
+        """The function that reads the member list from the ledger."""

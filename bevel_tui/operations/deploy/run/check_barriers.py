@@ -1,9 +1,8 @@
-"""Results of the check steps of a run, for comparisons between clusters.
+"""Collect the results of a run's check steps and synchronize the steps, so that clusters can be compared.
 
-The check steps meet three times: when each cluster has been checked from this machine, when each cluster has been
-checked from a pod, and when all results have been compared. Those of a deployment meet again after they have
-repeated their old failures. A step that fails or is stopped leaves the meetings, so
-that the others do not wait for it.
+The steps meet at three barriers: after every cluster has been checked from this machine, after every cluster has been
+checked from a pod, and after all results have been compared. A deployment adds a fourth, after stale failures have been
+rechecked. A step that fails or is stopped leaves all barriers so that it does not block the others.
 """
 
 from __future__ import annotations
@@ -20,7 +19,7 @@ from bevel_tui.records.steps import CheckStep, Endpoint
 
 
 class Barrier:
-    """A barrier: all members wait until each of them has arrived or left."""
+    """Blocks until every member has either arrived or dropped out."""
 
     def __init__(self, members: Iterable[str]) -> None:
         self._missing = set(members)
@@ -29,7 +28,7 @@ class Barrier:
             self._all.set()
 
     def leave(self, member: str) -> None:
-        """Mark a member as arrived. Repeated calls have no effect."""
+        """Mark a member as having arrived or dropped out. Repeated calls have no effect."""
         self._missing.discard(member)
         if not self._missing:
             self._all.set()
@@ -40,10 +39,10 @@ class Barrier:
 
 
 class CheckRounds:
-    """Collects the results of all clusters.
+    """Collects the check results of all clusters.
 
-    `results` are the newest results from this machine, `reports` the available results from inside the clusters. `common`
-    returns the platform's summary of a healthy ledger.
+    `results` holds the latest results from this machine, and `reports` holds the reports received from in-cluster
+    probes. `common` returns the platform's summary of a healthy ledger.
     """
 
     def __init__(self, steps: Iterable[str], common: Words = lambda results: ()) -> None:
@@ -55,51 +54,51 @@ class CheckRounds:
         self.repeated = Barrier(members)
         self._results: dict[tuple[str, str, str], CheckResult] = {}
         self.reports: dict[str, PodReport] = {}
-        #: results from any vantage point
+        #: The results from all vantage points.
         self._ledger: dict[tuple[str, str, str, str], CheckResult] = {}
-        #: endpoints by cluster, with the addresses that were found
+        #: Each cluster's endpoints, with their resolved addresses.
         self.endpoints: dict[str, tuple[Endpoint, ...]] = {}
 
     @property
     def results(self) -> list[CheckResult]:
-        """Return the newest result of every check from this machine."""
+        """The latest result of every check run from this machine."""
         return list(self._results.values())
 
     @property
     def well(self) -> bool:
-        """Whether no check from this machine has failed so far."""
+        """Whether all checks from this machine have passed so far."""
         return all(result.status != "failed" for result in self._results.values())
 
     def answered(self, result: CheckResult) -> None:
-        """Add a result. It replaces an earlier result of the same check."""
+        """Record the result of a check from this machine, replacing any earlier result of the same check."""
         self._results[result.id, result.cluster, result.target] = result
         self.add_result(result)
 
     def add_result(self, result: CheckResult) -> None:
-        """Add a result or a comparison to the summary of the ledger."""
+        """Record a result from any vantage point, or a comparison, for use in the ledger summary."""
         self._ledger[result.id, result.cluster, result.target, result.vantage] = result
 
     def list_results(self) -> list[CheckResult]:
-        """Return the newest result of every check, from this machine and from pods."""
+        """Return the latest result of every check, whether it ran from this machine or from a pod."""
         return list(self._ledger.values())
 
     def first(self, cluster: str) -> bool:
-        """Whether this cluster's step reports the results that concern all clusters."""
+        """Return whether `cluster` is the one whose step reports the network-wide results."""
         return cluster == min(self.endpoints, default=cluster)
 
     def proof(self, cluster: str, network: str) -> CheckResult | None:
-        """Return the summary of the ledger. None for all clusters except the first, and if no node was queried."""
+        """Return the ledger summary, or None if `cluster` is not the first cluster or no node was queried."""
         if not self.first(cluster):
             return None
         return summarize_proof(self._ledger.values(), cluster, network, self._common)
 
     def forget(self, cluster: str) -> None:
-        """Delete the results of a cluster, whose checks start again."""
+        """Discard a cluster's results before its checks are rerun."""
         self._results = {key: result for key, result in self._results.items() if result.cluster != cluster}
         self._ledger = {key: result for key, result in self._ledger.items() if result.cluster != cluster}
 
     def leave(self, step: str) -> None:
-        """Leave all meetings when a step ends, with any outcome."""
+        """Remove a step from all barriers. Call this when the step ends, whatever its outcome."""
         self.here.leave(step)
         self.inside.leave(step)
         self.end.leave(step)
@@ -108,23 +107,23 @@ class CheckRounds:
 
 @dataclass(slots=True)
 class CheckProgress:
-    """State of the checks of a deployment. Written by `cross_cluster_checks`, except for the first three fields."""
+    """The state of a deployment's checks. `cross_cluster_checks` updates all but the first three fields."""
 
-    #: check steps at the end of a deployment, which are not part of the plan
+    #: The check steps at the end of a deployment, which are not part of the plan.
     final_steps: tuple[CheckStep, ...] = ()
-    #: clusters for which an earlier run has not made its checks from inside (`interrupted_checks`)
+    #: The clusters whose in-cluster checks an earlier run left pending (see `interrupted_checks`).
     pending_clusters: frozenset[str] = frozenset()
-    #: whether no run of this network has sent the transaction that proves its ledger
+    #: Whether the network's first test transaction has yet to be sent.
     needs_transaction: bool = False
     results: CheckRounds = field(default_factory=lambda: CheckRounds(()))
-    #: clusters whose components have answered this machine without a failure
+    #: The clusters whose components have passed all checks from this machine.
     answered_clusters: set[str] = field(default_factory=set)
-    #: checks from inside that began before the last releases ended, by cluster
+    #: The in-cluster checks that started before the last releases finished, by cluster.
     early: dict[str, asyncio.Future[list[CheckResult]]] = field(default_factory=dict)
 
     @property
     def pending_mark(self) -> str | None:
-        """The mark in the inventory while the final checks are pending. None if there are none."""
+        """The value that marks the final checks as pending in the inventory, or None if there are no final checks."""
         if not self.final_steps:
             return None
         return inventory.TRANSACTION if self.needs_transaction else inventory.MATRIX

@@ -1,7 +1,6 @@
-"""Output of a run's events: they are numbered, written to a journal, and masked so that they contain no secret value.
+"""Emit a run's events: number them, mask any secrets in them, and write them to the journal.
 
-The journal is a record of the run for users, with one event per line as JSON. bevel-tui never reads it to make
-decisions.
+The journal is a record of the run for users, with one JSON event per line. bevel-tui never bases decisions on it.
 """
 
 from __future__ import annotations
@@ -18,9 +17,9 @@ from bevel_tui.records.events import EVENTS, AnyEvent, Notice
 
 
 class Journal:
-    """The file ``runs/<run id>/events.jsonl`` (mode 0600, folders 0700).
+    """A run's journal file, ``runs/<run id>/events.jsonl`` (mode 0600, in directories with mode 0700).
 
-    An error while writing must not fail a deployment. `problem` then holds the reason, and nothing more is written.
+    A write error must not fail the deployment, so it is stored in `problem` and further writes are skipped.
     """
 
     def __init__(self, run: str) -> None:
@@ -29,7 +28,7 @@ class Journal:
         self._file: IO[str] | None = None
         try:
             self.path.parent.mkdir(parents=True, mode=0o700)
-            for folder in list(self.path.parents)[:3]:  # the folder of the run, that of all runs, and that of bevel-tui
+            for folder in list(self.path.parents)[:3]:  # the run's directory, `runs`, and bevel-tui's state directory
                 folder.chmod(0o700)
             descriptor = os.open(self.path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o600)
             self._file = os.fdopen(descriptor, "w", buffering=1, encoding="utf-8")
@@ -46,7 +45,7 @@ class Journal:
             self._stop_writing(error)
 
     def close(self) -> None:
-        """Close the file. Later lines are ignored."""
+        """Close the file. Later writes are ignored."""
         if self._file is not None:
             try:
                 self._file.close()
@@ -60,10 +59,10 @@ class Journal:
 
 
 _MASK = "******"
-#: shorter values are too common: masking them would make messages unreadable
-_SHORTEST = 4
-#: fields whose values are defined by the event format and never contain other text
-_WORDS = frozenset(
+#: Shorter values are so common that masking them would make messages unreadable.
+_MIN_SECRET_LENGTH = 4
+#: Fields that are never masked, because the event format defines their values.
+_UNMASKED_FIELDS = frozenset(
     {
         "type",
         "code",
@@ -84,9 +83,9 @@ _WORDS = frozenset(
 
 
 class Emitter:
-    """Sends events. `queue` delivers them in order with their numbers, and None after `close`.
+    """Numbers events and puts them on `queue` in order, followed by None after `close`.
 
-    `on_event` is called with each event before the code that sent it continues.
+    `on_event` is called synchronously for each event, before the sender continues.
     """
 
     def __init__(self, run: str, *, journal: bool = True, on_event: Callable[[AnyEvent], None] | None = None) -> None:
@@ -104,11 +103,11 @@ class Emitter:
         values = set(self._secrets)
         for secret in secrets:
             # A message may quote single lines of a multi-line value.
-            values.update(part for part in (secret, *secret.splitlines()) if len(part) >= _SHORTEST)
+            values.update(part for part in (secret, *secret.splitlines()) if len(part) >= _MIN_SECRET_LENGTH)
         self._secrets = tuple(sorted(values, key=len, reverse=True))
 
     def __call__(self, event: AnyEvent) -> None:
-        if self._has_journal and self._journal is None:  # a preset without a plan sends no event, and leaves no journal
+        if self._has_journal and self._journal is None:  # opened lazily, so an invalid preset leaves no journal
             self._journal = Journal(self.run)
         numbered = event.model_copy(update={"run": self.run, "seq": self._seq, "time": time.time()})
         self._seq += 1
@@ -126,21 +125,21 @@ class Emitter:
             self(Notice(level="warning", text=self._journal.problem))
 
     def _mask_secrets(self, node: object, field: str = "") -> object:
-        """Return the tree with secret values masked.
+        """Return a copy of an event's JSON data with secret values masked.
 
-        Values of the event format stay, because a secret may be ``release``.
+        Fields with fixed values are left alone, because a secret could happen to be a word like ``release``.
         """
         if isinstance(node, dict):
             return {key: self._mask_secrets(value, key) for key, value in node.items()}
         if isinstance(node, list):
             return [self._mask_secrets(value, field) for value in node]
-        if isinstance(node, str) and field not in _WORDS:
+        if isinstance(node, str) and field not in _UNMASKED_FIELDS:
             for secret in self._secrets:
                 node = node.replace(secret, _MASK)
         return node
 
     def close(self) -> None:
-        """Close the journal and end the queue."""
+        """Close the journal and signal the end of the queue."""
         if self._journal is not None:
             self._journal.close()
         self.queue.put_nowait(None)

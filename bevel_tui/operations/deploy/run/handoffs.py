@@ -1,7 +1,8 @@
-"""The handoffs of a run. Another organization is told once for each round that its material is ready, not for each certificate.
+"""Track a run's handoffs, so that material for another organization is announced once per round, not per certificate.
 
-An organization receives its material in rounds. With Fabric, it first gets the orderers' CA, and later the channel,
-when its own certificates have arrived. A round contains all material that depends on the same incoming bundles.
+An organization receives its material in rounds. In Fabric, for example, it first gets the orderers' CA, and gets the
+channel later, after its own certificates have arrived. A round consists of all material that depends on the same
+incoming bundles.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ class Rounds:
 
     @classmethod
     def of(cls, network: Network, steps: Iterable[Step]) -> Rounds:
-        """Return the rounds of a plan for this operator."""
+        """Group the material that this operator provides in a plan into rounds."""
         steps = tuple(steps)
         awaited_by_step = _list_awaited_bundles(steps)
         table: dict[tuple[str, frozenset[str]], set[str]] = {}
@@ -37,7 +38,7 @@ class Rounds:
         return cls(table)
 
     def finished(self, step: str) -> tuple[str, ...]:
-        """Mark a step as done. Return the organizations whose round is now complete."""
+        """Mark a step as done, and return the organizations whose round is now complete."""
         complete = []
         for key, open_steps in self._open.items():
             if step in open_steps:
@@ -48,7 +49,7 @@ class Rounds:
 
 
 def _list_awaited_bundles(steps: tuple[Step, ...]) -> dict[str, frozenset[str]]:
-    """Return for each step the steps that wait for a bundle before it can end."""
+    """Map each step to the bundle-waiting steps that it depends on, directly or indirectly, including itself."""
     imports = {step.id for step in steps if isinstance(step, HandoffStep) and step.crossing == "import"}
     waits = imports.union(awaited_steps(steps))
     needs = run_needs(steps)
@@ -60,28 +61,28 @@ def _list_awaited_bundles(steps: tuple[Step, ...]) -> dict[str, frozenset[str]]:
 
 @dataclass(slots=True)
 class Handoffs:
-    """Material that releases and operators give to each other. Written by `install.handoff_step`."""
+    """Tracks the material that releases and operators hand to each other. Updated by `install.handoff_step`."""
 
-    #: chart files that this run has handed over: (release step, chart path) -> content
+    #: The contents of the chart files that this run has handed off, keyed by (release step, path in the chart).
     files: dict[tuple[str, str], bytes] = field(default_factory=dict)
-    #: handoffs that other operators wait for
+    #: The handoffs that other operators are waiting for.
     notices: Rounds = field(default_factory=lambda: Rounds({}))
-    #: steps of other operators that own steps need directly, each with those own steps
+    #: Maps other operators' steps to the local steps that directly depend on them.
     awaited_steps: Mapping[str, tuple[Step, ...]] = field(default_factory=dict)
-    #: the keys of those `files` whose changes cause an upgrade of their release
+    #: The keys of the `files` that trigger an upgrade of their release when they change.
     _followed: Container[tuple[str | None, str | None]] = ()
 
     @classmethod
     def of(cls, network: Network, plan: Plan) -> Handoffs:
-        """Return the handoffs of a plan, of which none has happened."""
+        """Create the initial handoff state for a plan."""
         handoffs = (step for step in plan.steps if isinstance(step, HandoffStep))
         followed = {(step.target_step, step.target_file) for step in handoffs if step.policy == "follow"}
         return cls({}, Rounds.of(network, plan.steps), awaited_steps(plan.steps), followed)
 
     def files_of(self, release: str) -> dict[str, bytes]:
-        """Return the chart files of a release that this run has handed over, by path in the chart."""
+        """Return the chart files that this run has handed off to a release, keyed by their path in the chart."""
         return {path: content for (target, path), content in self.files.items() if target == release}
 
     def followed_files(self, release: str) -> dict[str, bytes]:
-        """Return those of `files_of` whose changes cause an upgrade of the release."""
+        """Return the subset of `files_of` that triggers an upgrade of the release when it changes."""
         return {path: content for path, content in self.files_of(release).items() if (release, path) in self._followed}

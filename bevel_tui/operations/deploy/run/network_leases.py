@@ -1,4 +1,4 @@
-"""Leases of a network in all clusters that a run will change."""
+"""Acquire and release a network's Leases in all clusters that a run will change."""
 
 from __future__ import annotations
 
@@ -18,15 +18,15 @@ from bevel_tui.tasks import gather_all
 
 @contextlib.asynccontextmanager
 async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str, ...]]:
-    """Hold the Lease in every cluster that will change. Raises BevelError(LEASE_HELD).
+    """Hold the network's Lease in each of the named clusters. Raises BevelError(LEASE_HELD).
 
-    Yields the clusters in which the Lease was taken over from an interrupted run. That run may have made changes since
-    the clusters were read, so the caller must read them again.
+    Yield the clusters in which the Lease was taken over from an interrupted run. The caller must re-read those
+    clusters, because that run may have changed them since they were last read.
     """
 
     def lost(why: str) -> None:
         run.progress.codes.add(Code.LEASE_HELD)
-        run.warn(f"{why} This run stops.")
+        run.warn(f"{why} Stopping this run.")
         run.cancel.request()
 
     end_observation()
@@ -35,27 +35,28 @@ async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str
         Lease(run.clusters[name].client, name, run.plan.network_name, run.id, lost=lost, tell=run.warn)
         for name in cluster_names
     ]
-    # All runs take the Leases in the same order, starting with the first one. Otherwise two simultaneous runs could
-    # block each other.
+    # Every run acquires the same cluster's Lease first. Otherwise, two concurrent runs could block each other.
     first = asyncio.Event()
     taken_over: list[str] = []
 
-    async def turn() -> bool:
+    async def wait_for_first() -> bool:
         await first.wait()
         return leases[0].held
 
     async def take(lease: Lease, access: ConnectedCluster) -> None:
         try:
             with explain_api_errors(access.client):
-                former_holder = await run.cancel.unless_stopped(lease.acquire(None if lease is leases[0] else turn))
+                previous_holder = await run.cancel.unless_stopped(
+                    lease.acquire(None if lease is leases[0] else wait_for_first)
+                )
         finally:
             if lease is leases[0]:
                 first.set()
         if run.cancel.stopping.is_set():
             raise asyncio.CancelledError  # nothing has been changed yet
-        if former_holder:
+        if previous_holder:
             taken_over.append(access.name)
-            run.warn(f"Took over the Lease from {former_holder}, whose run has ended.", cluster=access.name)
+            run.warn(f"Took over the Lease from {previous_holder}, whose run has ended.", cluster=access.name)
 
     try:
         await gather_all(take(lease, run.clusters[name]) for lease, name in zip(leases, cluster_names, strict=True))
@@ -63,6 +64,6 @@ async def hold_leases(run: Run, names: Iterable[str]) -> AsyncIterator[tuple[str
         yield tuple(taken_over)
     finally:
         run.leases.clear()
-        # after the second stop request, do not wait for a cluster that does not respond
+        # After a second stop request, don't wait long for an unresponsive cluster.
         within = GRACE if run.cancel.aborting.is_set() else RELEASE
         await gather_all(lease.release(within) for lease in leases)

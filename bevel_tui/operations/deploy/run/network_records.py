@@ -1,4 +1,4 @@
-"""Inventory and recorded state of a network in its clusters, as a deployment writes them."""
+"""Write a network's inventory and recorded state to its clusters during a deployment."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from bevel_tui.records.objects import KubeObject, MutableObject
 
 @dataclass(frozen=True, slots=True)
 class FoundingRecord:
-    """What a run stores about the ledger: its permanent facts, and each organization's fingerprint."""
+    """The data that a run stores about the ledger: its permanent facts and each organization's key fingerprint."""
 
     state: Past | None
     fingerprints: Mapping[str, Fingerprint] = field(default_factory=dict)
 
 
 def make_founding_document(proposal: Proposal, record: FoundingRecord) -> MutableObject | None:
-    """Return the ConfigMap of a founding record. None for a plan of the caller, which has no such record."""
+    """Return the ConfigMap for a founding record, or None for a caller-supplied plan, which has no such record."""
     if record.state is None:
         return None
     return recorded_state.document(record.state, proposal.running.network, record.fingerprints, _list_homes(proposal))
@@ -42,10 +42,10 @@ def _list_homes(proposal: Proposal) -> dict[str, cluster_identities.Home]:
 def find_outdated_records(
     proposal: Proposal, record: FoundingRecord, pending_mark: str | None
 ) -> dict[str, list[MutableObject]]:
-    """Return the ConfigMaps that must be written, by cluster.
+    """Return the ConfigMaps that are out of date and must be written, by cluster.
 
-    While steps of an earlier plan are being removed, the inventory also contains the previous Network, which an
-    interrupted run needs to continue the removal.
+    While steps of an earlier plan are being removed, the inventory also stores the previous network, so that an
+    interrupted removal can be resumed.
     """
     from bevel_tui.network.save import dump_record
 
@@ -62,9 +62,9 @@ def find_outdated_records(
 
 
 def are_facts_outdated(proposal: Proposal, outdated: dict[str, list[MutableObject]]) -> bool:
-    """Whether later decisions depend on the records that `find_outdated_records` returned.
+    """Return whether any of the `outdated` records affects later decisions and so must be written now.
 
-    An inventory that only has another version or other settings can wait for the next change.
+    An inventory that differs only in its version or settings can wait until the next change.
     """
     has_founding = any(
         inventory.NETWORK_KEY not in record["data"] for records in outdated.values() for record in records
@@ -83,7 +83,7 @@ def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None =
 
 
 async def write_records(access: ConnectedCluster, records: list[MutableObject]) -> None:
-    """Write the records of `find_outdated_records` to one cluster. Raises BevelError."""
+    """Write the ConfigMaps returned by `find_outdated_records` to one cluster. Raises BevelError."""
     with explain_api_errors(access.client):
         for record in records:
             if inventory.NETWORK_KEY in record["data"]:
@@ -93,10 +93,7 @@ async def write_records(access: ConnectedCluster, records: list[MutableObject]) 
 
 
 async def write_final_inventory(run: Run, access: ConnectedCluster) -> None:
-    """Write the inventory without the removed objects. Delete it if the network has no more steps in the cluster.
-
-    Raises BevelError.
-    """
+    """Update the inventory after the removals, or delete it if the network has left the cluster. Raises BevelError."""
     name = run.plan.network_name
     with explain_api_errors(access.client):
         if access.name not in list_home_clusters(run.proposal):

@@ -1,4 +1,4 @@
-"""Summary of a run from the results of its steps: outcome, exit code, counts, critical path. No I/O."""
+"""Derive a run's outcome, exit code, counts and critical path from the results of its steps, without any I/O."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from bevel_tui.records.errors import EXIT, ExitCode
 from bevel_tui.records.events import EndpointSummary, PlannedStep, RunOutcome
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
 
-#: the roles of nodes that applications call, the most suitable first
-_FOR_APPLICATIONS = ("peer", "member", "node", "validator", "steward", "notary", "orderer")
+#: The roles of the nodes that applications connect to, in order of preference.
+_CLIENT_FACING_ROLES = ("peer", "member", "node", "validator", "steward", "notary", "orderer")
 
 
 def judge_run(progress: Progress, *, interrupted: bool, expired: bool) -> tuple[RunOutcome, ExitCode]:
-    """Return the outcome and the exit code of a run. A stop after the last step has no effect on them."""
-    bad = {step: result.outcome for step, result in progress.results.items() if not _is_fine(result)}
+    """Return a run's outcome and exit code. A stop request after the last step does not affect them."""
+    bad = {step: result.outcome for step, result in progress.results.items() if not _is_successful(result)}
     if not bad and not progress.rolled_back:
         return "ok", ExitCode.OK
-    if interrupted or not bad:  # the stop came after the last step, and the rollback has removed everything
+    if interrupted or not bad:  # no failures means that a stop after the last step was rolled back
         return "interrupted", ExitCode.INTERRUPTED
     failed = [progress.steps[step] for step, outcome in bad.items() if outcome == "failed"]
     if not all(isinstance(step, CheckStep) for step in failed):
@@ -32,14 +32,14 @@ def judge_run(progress: Progress, *, interrupted: bool, expired: bool) -> tuple[
     return "failed", ExitCode.FAILED
 
 
-def _is_fine(result: Result) -> bool:
+def _is_successful(result: Result) -> bool:
     return result.outcome in DONE or (result.outcome == "skipped" and result.is_foreign)
 
 
 def measure_critical_path(progress: Progress) -> float:
-    """Return the seconds of the longest path through the graph, from the recorded durations of the steps.
+    """Return the duration of the longest path through the step graph, in seconds, based on the recorded times.
 
-    If a step only waited for a part of another step, the time until that part counts.
+    If a step only waited for a milestone of another step, only the time up to that milestone counts.
     """
     results = progress.results
     parts = progress.partial_needs
@@ -58,14 +58,14 @@ def measure_critical_path(progress: Progress) -> float:
 
 
 def duration_of(result: Result | None) -> float:
-    """Return the seconds that a step took; 0 if it never ran."""
+    """Return how long a step took, in seconds, or 0 if it never ran."""
     if result is None or result.started is None or result.finished is None:
         return 0.0
     return result.finished - result.started
 
 
 def find_worst_step(progress: Progress) -> str | None:
-    """Return the step for the error message: the first that failed, else the first that timed out."""
+    """Return the step to name in the error message: the first that failed, or else the first that timed out."""
     for outcome in ("failed", "timed-out"):
         for step in progress.steps:
             if step in progress.results and progress.results[step].outcome == outcome:
@@ -74,7 +74,7 @@ def find_worst_step(progress: Progress) -> str | None:
 
 
 def to_planned_step(step: Step, *, existed: bool = False) -> PlannedStep:
-    """Return a step in the format of RunStarted."""
+    """Convert a step to the `PlannedStep` that RunStarted reports."""
     release = step if isinstance(step, ReleaseStep) else None
     return PlannedStep(
         id=step.id,
@@ -94,13 +94,13 @@ def to_planned_step(step: Step, *, existed: bool = False) -> PlannedStep:
 def list_endpoints(
     steps: Iterable[Step], hosts: Mapping[str, str], roles: Mapping[str, str]
 ) -> tuple[EndpointSummary, ...]:
-    """Return every endpoint that the releases of a plan open, in the order of the plan.
+    """Return a summary of every endpoint of the plan's releases, in plan order.
 
-    `hosts` has actual addresses by id, and `roles` the roles of nodes by step.
+    `hosts` maps endpoint IDs to their actual addresses, and `roles` maps step IDs to node roles.
     """
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.endpoints]
     main_ids: dict[str | None, str] = {}
-    for role in _FOR_APPLICATIONS:
+    for role in _CLIENT_FACING_ROLES:
         for step in releases:
             if roles.get(step.id) == role:
                 main_ids.setdefault(step.organization, step.endpoints[0].id)

@@ -1,4 +1,7 @@
-"""Interface of the reachability checks and the DNS records. `operations.deploy.probe.reachability.LiveReachability` implements it."""
+"""The interface for reachability checks and DNS records.
+
+It is implemented by `operations.deploy.probe.reachability.LiveReachability`.
+"""
 
 from __future__ import annotations
 
@@ -19,26 +22,26 @@ if TYPE_CHECKING:
 
 
 class Reachability(Protocol):
-    """DNS records and checks of the endpoints."""
+    """Manages a network's DNS records and checks its endpoints."""
 
-    #: a run sets it, to show a failure while its check is repeated
+    #: A callback that the run sets in order to show a failure while its check is being retried.
     report_retry: ReportRetry | None
 
     def gate(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
     ) -> AsyncGenerator[GateState]:
-        """Yield states until the domain resolves to the gateway; the last one is ready.
+        """Yield the domain's DNS state until it resolves to the gateway. The last state yielded is ready.
 
-        `patience` is the number of seconds that resolvers get to discard old answers; 0 for a single query.
+        `patience` is how long to wait, in seconds, for resolvers to drop cached responses. Pass 0 to query only once.
         """
         ...
 
     async def publish(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str, friends: frozenset[str]
     ) -> UpdateResult:
-        """Write the domain's records with a dynamic update. Raises UpdateError.
+        """Write the domain's records with a dynamic DNS update. Raises UpdateError.
 
-        `secret` is the secret of the TSIG key. `friends` are the networks that share the gateway.
+        `secret` is the TSIG key's secret. `friends` are the other networks that share the gateway.
         """
         ...
 
@@ -51,25 +54,25 @@ class Reachability(Protocol):
     async def withdraw(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str
     ) -> UpdateResult:
-        """Remove the records that `publish` wrote. `addresses` are those of the removed gateway. Raises UpdateError."""
+        """Remove the records that `publish` wrote for the gateway at `addresses`. Raises UpdateError."""
         ...
 
     async def published(self, access: ConnectedCluster, step: DnsStep) -> bool:
-        """Whether there are records to remove. Raises UpdateError."""
+        """Return whether the zone contains records that `publish` wrote. Raises UpdateError."""
         ...
 
     async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
-        """Whether authoritative servers still resolve the domain to one of `addresses`; None if none can be queried."""
+        """Return whether the domain still resolves to one of `addresses`, or None if no authoritative server responds."""
         ...
 
     async def try_gateway(
         self, access: ConnectedCluster, endpoints: Sequence[Endpoint], addresses: Sequence[str]
     ) -> dict[str, str]:
-        """Ask endpoints at these addresses, wherever their names lead. Return the failures by endpoint id."""
+        """Probe the endpoints directly at `addresses`, bypassing DNS, and return the failures by endpoint ID."""
         ...
 
     async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
-        """Check the external-dns that should create a domain's records. Raises ApiError."""
+        """Check the external-dns controller that should create a domain's records. Raises ApiError."""
         ...
 
     def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
@@ -86,44 +89,47 @@ class Reachability(Protocol):
         settled: bool = False,
         ready: Ready | None = None,
     ) -> AsyncIterator[CheckResult]:
-        """Yield the results of all checks of a cluster's endpoints. Failed checks are repeated for `retry` seconds.
+        """Yield the results of all checks on a cluster's endpoints, retrying failures for `retry` seconds.
 
-        `settled` means that the whole network should be available, not only this cluster. `ready` returns when an
-        endpoint can be checked (None: when all can); without it, all can be checked at once.
+        Set `settled` if the whole network should be up, not just this cluster. If `ready` is given, it is awaited with
+        each endpoint before that endpoint is checked, and with None before checks that need all of them.
         """
         ...
 
     def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
-        """Check whether a cluster's nodes and those of all other clusters have the same ledger."""
+        """Check that a cluster's nodes have the same ledger as the nodes in all other clusters."""
         ...
 
     async def transactions(self, rounds: CheckRounds) -> list[CheckResult]:
-        """Send a transaction in one cluster and check that all others receive it. Only this check writes to the ledger."""
+        """Send a transaction in one cluster and check that all others receive it.
+
+        No other check writes to the ledger.
+        """
         ...
 
     def settled(
         self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, retry: float
     ) -> AsyncIterator[CheckResult]:
-        """Yield results about the whole ledger that a cluster's nodes can only report when all clusters are deployed."""
+        """Yield the ledger-wide results that a cluster's nodes can only report once all clusters are deployed."""
         ...
 
     def inside(
         self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
     ) -> AsyncIterator[CheckResult]:
-        """Yield the results of checks from a pod in a cluster to the gateways of all clusters.
+        """Check the gateways of all clusters from a pod in one cluster, and yield the results.
 
-        Each result is judged together with those from other vantage points. Failures that only occur in this cluster
-        are checked again for `retry` seconds.
+        Each result is evaluated together with those from other vantage points. Failures that only occur in this cluster
+        are retried for `retry` seconds.
         """
         ...
 
     async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
-        """Resolve these names in a pod in `namespace`."""
+        """Resolve `names` from a pod in `namespace`."""
         ...
 
     def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:
-        """Yield the results of checks of another operator's cluster, from outside.
+        """Check another operator's cluster from the outside, and yield the results.
 
-        `near` is a cluster of this operator.
+        `near` is any of this operator's own clusters.
         """
         ...

@@ -1,4 +1,4 @@
-"""Shared state of a deployment's steps. Each part says who writes it."""
+"""The state that a deployment's steps share. Each piece of state documents which module updates it."""
 
 from __future__ import annotations
 
@@ -32,26 +32,26 @@ T = TypeVar("T")
 
 @dataclass(slots=True)
 class Schedule:
-    """Order of the steps, beyond the needs of the plan. Written by `execute_plan` before the first step runs."""
+    """Ordering constraints beyond the plan's dependencies. Set by `execute_plan` before the first step runs."""
 
-    #: parts of a release that other steps wait for instead of its end
+    #: The milestones of each release that other steps wait for, instead of waiting for it to finish.
     parts: dict[str, set[StepNeed]] = field(default_factory=dict)
-    #: nodes that are changed one after the other, and must take part in the ledger before the next one
+    #: The nodes that are changed one at a time. Each must rejoin the ledger before the next one is changed.
     in_turn: frozenset[str] = frozenset()
-    #: by step, those of its needs that only have to end, with any result
+    #: For each step, the dependencies that only have to finish, whether or not they succeed.
     after: dict[str, tuple[str, ...]] = field(default_factory=dict)
-    #: permits the stops of nodes; None if no running node changes
+    #: Decides when a node can safely be stopped. None if no running node will change.
     stops: NodeStops | None = None
-    #: `reset_raft_leader` restarts the other nodes once, for all steps that wait for it
+    #: Ensures that `reset_raft_leader` restarts the other nodes only once, however many steps are waiting for it.
     leader_reset: asyncio.Lock = field(default_factory=asyncio.Lock)
     is_leader_reset: bool = False
 
 
 @dataclass(slots=True, kw_only=True)
 class RunContext:
-    """What the steps share while a proposal is executed. Only the thread of the event loop uses it.
+    """The state that steps share while a proposal is executed. Use it only from the event loop's thread.
 
-    `progress`, `clusters` and `leases` are those of the `Run`. `control` is None if the run is not attended.
+    `progress`, `clusters` and `leases` are shared with the `Run`. `control` is None for an unattended run.
     """
 
     proposal: Proposal
@@ -65,48 +65,49 @@ class RunContext:
     control: RunControl | None
     tools: StepTools
     progress: Progress
-    #: those of the proposal, until a step is decided again after a failure or a removal
+    #: Initially the proposal's decisions. A step's entry is replaced if it is re-evaluated after a failure or removal.
     decisions: dict[str, Decision]
     schedule: Schedule = field(default_factory=Schedule)
     checks: CheckProgress = field(default_factory=CheckProgress)
     handoffs: Handoffs = field(default_factory=Handoffs)
-    #: the logs of failed containers by cluster and ``namespace/pod/container``, and those that `install.release_logs` has
-    #: fetched, as (uid of the pod, container, number of restarts)
+    #: The logs of failed containers, keyed by cluster and then ``namespace/pod/container``. `fetched_logs` records
+    #: which logs `install.release_logs` has already read, as (pod UID, container, restart count).
     failure_logs: dict[str, dict[str, tuple[str, ...]]] = field(default_factory=dict)
     fetched_logs: set[tuple[str, str, int]] = field(default_factory=set)
-    #: by cluster, the host names that its pods resolve, and the lock for a query. `dns.wait_cluster_dns` writes them
+    #: The hostnames that each cluster's pods can resolve, and a lock per cluster for querying them. Both are managed by
+    #: `dns.wait_cluster_dns`.
     resolved_names: dict[str, set[str]] = field(default_factory=lambda: defaultdict(set))
     query_locks: dict[str, asyncio.Lock] = field(default_factory=lambda: defaultdict(asyncio.Lock))
-    #: the clusters in which no pod can run that query
+    #: The clusters in which no pod could be started to run that query.
     unqueried_clusters: set[str] = field(default_factory=set)
 
     async def evaluate(self, rule: Callable[[Proposal], T], readers: Readers | None = None) -> T:
-        """Return the result of a pure rule, for the proposal with what the clusters show now. Raises BevelError."""
+        """Apply a pure rule to the proposal, using the current state of the clusters. Raises BevelError."""
         now = replace(self.proposal, running=begin_observation(self.network, self.clusters), decisions=self.decisions)
         return await apply_rule(rule, now, self.clusters, readers)
 
     def access(self, step: Step) -> ConnectedCluster:
-        """Return the cluster in which a step acts."""
+        """Return the connection to the step's cluster."""
         return self.clusters[step.cluster]
 
     def notify(self, step: Step, text: str, *, code: str | None = None) -> None:
-        """Send a notice about a step."""
+        """Emit a notice about a step."""
         self.emit(Notice(cluster=step.cluster, step=step.id, text=text, code=code))
 
     def warn(self, step: Step, text: str, *, code: str | None = None) -> None:
-        """Send a warning about a step."""
+        """Emit a warning about a step."""
         self.emit(Notice(level="warning", cluster=step.cluster, step=step.id, text=text, code=code))
 
     def report_wait(self, step: Step, *reasons: str) -> None:
-        """Say what a step waits for."""
+        """Report what a step is waiting for."""
         self.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=reasons))
 
     def record_change(self, step: Step) -> None:
-        """Note that a step has written its object. A rollback removes it if it is new."""
+        """Record that a step has written its object, so that a rollback can remove the object if it is new."""
         self.progress.changed.add(step.id)
         if step.id in self.decisions and self.decisions[step.id].action == "create":
             self.progress.created.add(step.id)
 
     def pending(self, cluster: str) -> frozenset[ObjectRef]:
-        """Return the objects that unfinished steps will still create in a cluster."""
+        """Return the objects that unfinished steps have yet to create in a cluster."""
         return self.progress.find_pending_objects(self.plan.steps, cluster)

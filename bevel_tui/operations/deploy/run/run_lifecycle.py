@@ -1,4 +1,4 @@
-"""Frame of every run: opens and closes connections, sends events, handles stops, and always sends a last event."""
+"""The lifecycle of a run: open and close connections, emit events, handle stop requests, and always emit RunFinished."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ from bevel_tui.tasks import stop_tasks
 
 
 class RunCallbacks(ControlCallbacks):
-    """Reports the user's orders as events. The run's timeout does not count while the run is paused or held."""
+    """Reports the user's commands as events, and suspends the run's timeout while the run is paused or held."""
 
     def __init__(self, run: Run, budget: TimeBudget) -> None:
         self._run = run
@@ -71,24 +71,24 @@ class RunCallbacks(ControlCallbacks):
         self._paused = self._held = False
 
     def paused(self, paused: bool) -> None:
-        """Report a pause, during which no step starts, or its end."""
+        """Report that the run was paused or resumed. No new steps start during a pause."""
         self._paused = paused
         self._run.emit(RunPaused(paused=paused))
         self._update_countdown()
 
     def held(self, failed: tuple[str, ...]) -> None:
-        """Report the failed steps for which the run is held. Empty: the run continues."""
+        """Report that the run is held because of the `failed` steps, or that it is continuing if there are none."""
         self._held = bool(failed)
         self._run.emit(RunHeld(steps=failed))
         self._update_countdown()
 
     def requeued(self, task: Task) -> None:
-        """Remove the result of a step that starts again."""
+        """Discard the result of a step that will run again, and report that it was requeued."""
         self._run.progress.forget_result(task.id)
         self._run.emit(StepRequeued(step=task.id, cluster=self._run.progress.steps[task.id].cluster))
 
     def extended(self, task: Task | None, seconds: float, budget: float | None) -> None:
-        """Report a longer timeout of a running step or of the whole run."""
+        """Report that the timeout of a running step, or of the whole run, was extended."""
         if task is None and not self._budget.add(seconds):
             return
         self._run.emit(BudgetExtended(step=task.id if task is not None else None, seconds=seconds, budget=budget))
@@ -104,7 +104,7 @@ T = TypeVar("T")
 
 
 class _Ending(NamedTuple):
-    """How a run has ended, as RunFinished says it."""
+    """The outcome of a run, as reported in RunFinished."""
 
     outcome: RunOutcome
     exit_code: ExitCode
@@ -120,15 +120,15 @@ _UNVERIFIED = (
 
 
 def _end_observation_on_wait(event: AnyEvent) -> None:
-    """A run that waits or retries is looking for a change, which cached responses would hide."""
+    """Drop the request cache when the run waits or retries, because cached responses would hide any change."""
     if isinstance(event, StepWaiting | DnsWaiting | CheckRetried | RunHeld | StepRequeued):
         end_observation()
 
 
 class Run:
-    """Shared parts of `deploy`, `check` and `destroy`: connections, events, results, and the end of the run."""
+    """One run of `deploy`, `check` or `destroy`. Owns the connections, events and results, and reports the outcome."""
 
-    #: set by `open_tools`
+    #: Set by `open_tools`.
     tools: StepTools
 
     def __init__(
@@ -143,7 +143,7 @@ class Run:
         stamp = datetime.now(UTC).strftime("%Y%m%dT%H%M%SZ")
         self.id = f"{stamp}-{random.token_hex(3)}"
         self.command = command
-        #: the network as the user has stated it; `network` has what the clusters add to it
+        #: The network as the user specified it. `network` also includes what was read from the clusters.
         self.preset = network
 
         self.options = options
@@ -152,9 +152,9 @@ class Run:
         self.emit = Emitter(self.id, journal=options.journal, on_event=_end_observation_on_wait)
         self.progress = Progress()
         self.clusters: dict[str, ConnectedCluster] = {}
-        #: Leases that this run holds, by cluster
+        #: The Leases that this run holds, by cluster.
         self.leases: dict[str, Lease] = {}
-        #: channel for the user's commands; None: the run is not attended
+        #: The channel for the user's commands, or None for an unattended run.
         self.control = control
         self.attended: RunCallbacks | None = None
         self._started = False
@@ -163,51 +163,55 @@ class Run:
 
     @cached_property
     def proposal(self) -> Proposal:
-        """What the run executes. Before `adopt`, it has the plan of the preset, which a deployment only needs to end early.
+        """The proposal that the run executes. Raises BevelError(PRESET_INVALID).
 
-        Raises BevelError(PRESET_INVALID).
+        Until `adopt` is called, this holds a plan built from the preset alone, which a deployment only uses if it ends
+        early.
         """
         plan = self.command.plan or self.command.planner(self.preset, None)
         return Proposal(command=self.command, running=Running(self.preset.name), network=self.preset, plan=plan)
 
     @property
     def network(self) -> Network:
-        """The network of the proposal."""
+        """The network as resolved in the current proposal."""
         return self.proposal.network
 
     @property
     def plan(self) -> Plan:
-        """The plan of the proposal."""
+        """The plan in the current proposal."""
         return self.proposal.plan
 
     def adopt(self, proposal: Proposal) -> None:
-        """Take the proposal that the run executes, before any step has run, and send its notices after RunStarted."""
+        """Set the proposal to execute, before any step has run. Its notices are emitted after RunStarted."""
         self.proposal = proposal
         self.progress.replace_steps(proposal.plan.steps)
         if self._started:
             self.emit_notices(proposal.notices)
 
     async def evaluate(self, rule: Callable[[Running], T]) -> T:
-        """Return the result of a pure rule for what the clusters show now. Raises BevelError."""
+        """Apply a pure rule to the current state of the clusters. Raises BevelError."""
         return await evaluate(rule, begin_observation(self.network, self.clusters), self.clusters)
 
     def warn(self, text: str, *, cluster: str | None = None) -> None:
-        """Send a warning."""
+        """Emit a warning."""
         self.emit(Notice(level="warning", cluster=cluster, text=text))
 
     def emit_notices(self, notices: Iterable[Notice]) -> None:
-        """Send those of the notices that are new. A run can decide more than once."""
+        """Emit the notices that have not been emitted yet, since a run can compute its proposal more than once."""
         for notice in notices:
             if notice not in self._reported_notices:
                 self._reported_notices.append(notice)
                 self.emit(notice)
 
     def select_steps(self, steps: Iterable[Step]) -> tuple[Step, ...]:
-        """Return those of the steps that a deployment with the run's options carries out."""
+        """Return the steps that this run will execute, omitting check steps if checks are disabled."""
         return tuple(step for step in steps if self.options.check or not isinstance(step, CheckStep))
 
     async def events(self, body: Callable[[Run], Awaitable[bool]]) -> AsyncGenerator[AnyEvent]:
-        """Run `body` and yield its events. Ends after RunFinished. Raises BevelError if the preset has no plan."""
+        """Run `body` and yield its events, ending with RunFinished.
+
+        Raises BevelError if the preset cannot be planned.
+        """
         task = asyncio.create_task(self._run_body(body), name=f"run {self.id}")
         try:
             while (event := await self.emit.queue.get()) is not None:
@@ -220,7 +224,7 @@ class Run:
                 await stop_tasks(task)
 
     def started(self, chosen: Iterable[Step], helm: str | None = None) -> None:
-        """Send RunStarted once. `helm` is the name of the Helm driver."""
+        """Emit RunStarted, unless it has already been emitted. `helm` is the name of the Helm driver."""
         if self._started:
             return
         self._started = True
@@ -244,11 +248,14 @@ class Run:
         self.emit_notices(self.proposal.notices)
 
     async def open(self, names: Iterable[str]) -> None:
-        """Connect to these clusters. Raises BevelError."""
+        """Connect to the named clusters. Raises BevelError."""
         self.clusters = await connect_all(self.preset, names, self.options.kubeconfig, self.backends.connect)
 
     async def open_tools(self) -> None:
-        """Choose Helm, the charts and the other tools for the proposal. They stay open until `close`. Raises BevelError."""
+        """Set up Helm, the charts and the other tools for the proposal.
+
+        They stay open until `close`. Raises BevelError.
+        """
         opening = open_tools(self.proposal, self.clusters, self.options, self.backends)
         self.tools = await self._open_tools.enter_async_context(opening)
         self.emit.hide(self.tools.secrets.values())
@@ -260,7 +267,7 @@ class Run:
 
     async def _run_body(self, body: Callable[[Run], Awaitable[bool]]) -> None:
         loop = asyncio.get_running_loop()
-        began = loop.time()
+        started_at = loop.time()
         budget = TimeBudget(self.options.timeout or None, self.cancel.expire)
         self.attended = RunCallbacks(self, budget) if self.control is not None else None
         watch = asyncio.create_task(self._report_stops())
@@ -272,24 +279,24 @@ class Run:
                 complete = await body(self)
         except BevelError as refused:
             error = refused
-        except ApiError as silent:  # between two steps, or before the first one
-            error = cluster_error(None, silent)
+        except ApiError as api_error:  # raised outside of any step
+            error = cluster_error(None, api_error)
         except asyncio.CancelledError:
             if not self.cancel.stopping.is_set():
                 raise
-        except Exception as bug:  # the last event must report any error
+        except Exception as bug:  # RunFinished must be emitted even after a bug
             crash = bug
         finally:
             budget.pause()
             await stop_tasks(watch)
             try:
                 self.started(self.progress.steps.values() or self.plan.steps)
-                self._report_end(loop.time() - began, self._judge_end(complete, error, crash))
+                self._report_end(loop.time() - started_at, self._determine_ending(complete, error, crash))
             finally:
                 await close_connections(self.clusters.values())
                 self.emit.close()
 
-    def _judge_end(self, complete: bool, error: BevelError | None, crash: Exception | None) -> _Ending:
+    def _determine_ending(self, complete: bool, error: BevelError | None, crash: Exception | None) -> _Ending:
         if error is not None:
             outcome: RunOutcome = "unusable" if error.exit_code == ExitCode.CLUSTER else "failed"
             message = "\n".join((error.message, *error.details))
@@ -299,15 +306,16 @@ class Run:
             return _Ending("failed", ExitCode.FAILED, report.message, report.remedy)
         interrupted = self.cancel.stage > 0 and not self.cancel.expired
         if complete or not self.cancel.stopping.is_set():
-            return self._judge_steps(interrupted=interrupted)
+            return self._summarize_steps(interrupted=interrupted)
         message = "Stopped before anything was changed."
         if interrupted:
             return _Ending("interrupted", ExitCode.INTERRUPTED, message, code=str(Code.INTERRUPTED))
         return _Ending("timed-out", ExitCode.TIMEOUT, message, code=str(Code.TIMEOUT))
 
-    def _judge_steps(self, *, interrupted: bool) -> _Ending:
+    def _summarize_steps(self, *, interrupted: bool) -> _Ending:
         outcome, exit_code = judge_run(self.progress, interrupted=interrupted, expired=self.cancel.expired)
-        if outcome != "ok" and (step_id := find_worst_step(self.progress)):
+        step_id = find_worst_step(self.progress)
+        if outcome != "ok" and step_id:
             result = self.progress.results[step_id]
             remedy = result.problem.remedy if result.problem else None
             return _Ending(outcome, exit_code, f"{step_id}: {result.reason}", remedy or None)
@@ -342,7 +350,7 @@ class Run:
             self.emit(Interrupted(stage=2))
 
     def report_step(self, task: Task, result: Result | None) -> None:
-        """Report the start of a step, or its end if it has a result."""
+        """Report that a step has started or, if `result` is given, that it has finished."""
         step = self.progress.steps[task.id]
         if result is None:
             self.progress.attempts[step.id] += 1

@@ -1,4 +1,4 @@
-"""Steps of a run, and what they have done so far. `Run.report_step` records it; steps can wait for the results of others."""
+"""Track the progress of a run's steps. `Run.report_step` records the results, and other steps can wait for them."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
 class Progress:
-    """State of the steps of one run, by step id.
+    """The state of a run's steps, by step ID.
 
-    - `needs`: the steps that each step waits for in this run, in an order in which needs come first
-    - `partial_needs`: needs for which a part of the other step is sufficient
-    - `results`: the results of the steps that have ended
-    - `attempts`: the number of starts
-    - `hosts`: the actual host of each endpoint, by endpoint id
-    - `gateway_addresses`: the addresses of each gateway, by the id of its address step
-    - `changed`: the steps that have written to a cluster. Each step adds itself
-    - `created`: those among them that created new objects, which a rollback removes
-    - `inherited`: new releases that found data of an earlier installation; a rollback keeps this data
-    - `codes`: codes of errors that determine the exit code (a chart that cannot be rendered, a lost Lease)
-    - `rolled_back`: whether the objects that this run created were removed again
+    - `needs`: each step's dependencies in this run, in topological order
+    - `partial_needs`: the dependencies for which a milestone of the other step is enough
+    - `results`: the results of the steps that have finished
+    - `attempts`: how many times each step has started
+    - `hosts`: the actual host of each endpoint, by endpoint ID
+    - `gateway_addresses`: the addresses of each gateway, by the ID of its address step
+    - `changed`: the steps that have written to a cluster (each step adds itself)
+    - `created`: the subset of those that created new objects, which a rollback removes
+    - `inherited`: new releases that reused data from an earlier installation, which a rollback retains
+    - `codes`: error codes that determine the exit code, such as a chart that cannot be rendered or a lost Lease
+    - `rolled_back`: whether the run was rolled back
     """
 
     def __init__(self) -> None:
@@ -46,17 +46,17 @@ class Progress:
         self._pending: dict[str, tuple[frozenset[str], frozenset[ObjectRef]]] = {}
 
     def replace_steps(self, steps: Iterable[Step]) -> None:
-        """Use the steps of another plan, before any step has run."""
+        """Replace the steps with those of another plan. Only call this before any step has run."""
         self.steps = {step.id: step for step in steps}
         self.needs = {step.id: step.needs for step in self.steps.values()}
 
     def record_result(self, step: str, result: Result) -> None:
-        """Record the result of a step that has ended."""
+        """Record a finished step's result and wake up any steps waiting for it."""
         self.results[step] = result
         self._wake_waiting()
 
     def forget_result(self, step: str) -> None:
-        """Remove the result of a step that starts again."""
+        """Discard the result of a step that will run again."""
         self.results.pop(step, None)
         self._wake_waiting()
 
@@ -65,23 +65,23 @@ class Progress:
         self._new_result = asyncio.Event()
 
     def find_unfinished(self, steps: Collection[str]) -> list[str]:
-        """Return the steps that have not ended successfully, or not yet."""
+        """Return the steps that have not succeeded, including those that have not finished yet."""
         return [step for step in steps if step not in self.results or self.results[step].outcome not in DONE]
 
     async def wait_for_success(self, steps: Collection[str]) -> None:
-        """Wait until all steps have ended successfully. This may never happen."""
+        """Wait until all `steps` have succeeded. If one of them fails, this may never return."""
         while self.find_unfinished(steps):
             await self._new_result.wait()
 
     async def wait_for_end(self, steps: Collection[str]) -> None:
-        """Wait until all steps have a result, whatever it is."""
+        """Wait until all `steps` have finished, whatever their outcome."""
         while any(step not in self.results for step in steps):
             await self._new_result.wait()
 
     async def wait_for_failure(self, steps: Collection[str]) -> str:
-        """Wait for the first step without success and return its id.
+        """Wait until one of `steps` finishes unsuccessfully, and return its ID.
 
-        For a skipped step, the id of the step that caused this is returned.
+        If that step was skipped, return the ID of the step that blocked it.
         """
         while True:
             for step in steps:
@@ -91,7 +91,7 @@ class Progress:
             await self._new_result.wait()
 
     def find_pending_objects(self, plan_steps: Iterable[Step], cluster: str) -> frozenset[ObjectRef]:
-        """Return the objects that unfinished steps of the plan will still create in a cluster."""
+        """Return the objects that the plan's unfinished steps have yet to create in a cluster."""
         cached_ids, cached_refs = self._pending.get(cluster, (None, frozenset()))
         if cached_ids == self.results.keys():
             return cached_refs

@@ -1,4 +1,7 @@
-"""What a deployment needs beyond the clusters' API: Helm, charts, secrets and probes. `plan --diff` uses them without a run."""
+"""The tools that a deployment needs besides the Kubernetes API: Helm, charts, secrets and probes.
+
+They are separate from the run because `plan --diff` uses them too.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,10 @@ from bevel_tui.records.steps import HandoffStep, ReleaseStep
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StepTools:
-    """`inbox` has the bundles of other operators. `folder` is private and temporary; it holds the copies of charts."""
+    """The tools that are available to a deployment's steps.
+
+    `inbox` holds the bundles from other operators. `folder` is a private temporary directory for copies of charts.
+    """
 
     clusters: Mapping[str, ConnectedCluster]
     options: RunOptions
@@ -46,7 +52,7 @@ class StepTools:
 
 
 def describe_operation(verb: Verb, step: ReleaseStep, access: ConnectedCluster) -> HelmOperation:
-    """Return an operation on a release, still without a chart and values."""
+    """Return a Helm operation on a release, leaving the chart and values for the caller to fill in."""
     namespace = str(step.namespace)
     kubeconfig = access.kubeconfig
     return HelmOperation(
@@ -55,7 +61,10 @@ def describe_operation(verb: Verb, step: ReleaseStep, access: ConnectedCluster) 
 
 
 def has_doubtful_secrets(preset: Network) -> bool:
-    """Whether a secret of a preset is unset, or has special characters. Only its plan tells whether a step minds that."""
+    """Return whether any of the preset's secrets is unset or contains special characters.
+
+    This is only a quick test. Whether such a secret is really a problem depends on the steps in the plan.
+    """
     try:
         values = [read_secret(secret_reference(ref)) for ref in list_sections(preset) if isinstance(ref, SecretRef)]
     except BevelError:
@@ -72,7 +81,7 @@ def resolve_secrets(plan: Plan) -> Secrets:
 async def open_tools(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], options: RunOptions, backends: BackendFactories
 ) -> AsyncIterator[StepTools]:
-    """Yield the tools for the plan of a proposal. Raises BevelError."""
+    """Set up and yield the tools for a proposal's plan. Raises BevelError."""
     network = proposal.network
     plan = proposal.plan
     watcher = Watcher()
@@ -94,7 +103,7 @@ async def open_tools(
 
 
 async def _open_inbox(plan: Plan, clusters: Mapping[str, ConnectedCluster]) -> Inbox:
-    """The imported bundles are only read if the plan needs any."""
+    """Create the inbox, reading the imported bundles only if the plan needs any."""
     inbox = Inbox((access.client for access in clusters.values()), plan.network_name)
     has_imports = any(isinstance(step, HandoffStep) and step.crossing == "import" for step in plan.steps)
     if has_imports or awaited_steps(plan.steps):

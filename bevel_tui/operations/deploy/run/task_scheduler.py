@@ -1,8 +1,8 @@
 """Execute a graph of tasks in parallel. This module is independent of Kubernetes and Helm.
 
-A task starts when its needs are done and its slots are free. For some needs a part is enough, and their performer
-reports it. If a task fails, only the tasks that depend on it are skipped. All times are those of the event loop, so
-that tests can use virtual time.
+A task starts when its dependencies (`needs`) are done and its slots are free. It can also depend on just a milestone (a
+"part") of another task, which that task reports while it is still running. If a task fails, only the tasks that depend
+on it are skipped. All times come from the event loop, so that tests can use virtual time.
 """
 
 from __future__ import annotations
@@ -24,22 +24,21 @@ from bevel_tui.tasks import run_tasks
 log = logging.getLogger(__name__)
 
 Outcome = Literal["ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
-#: outcomes after which dependants may start
+#: The outcomes that allow dependent tasks to start.
 DONE: frozenset[str] = frozenset({"ok", "unchanged"})
-#: outcomes of tasks that ended by themselves, successfully or not
+#: The outcomes of tasks that ran to completion, whether or not they succeeded.
 RAN: frozenset[str] = DONE | {"failed", "timed-out"}
 
 
 @dataclass(frozen=True, slots=True)
 class Task:
-    """A node of the graph.
+    """A task in the graph.
 
-    - `needs`: tasks that must succeed before it
-    - `after`: tasks that must have run before it, with any result
-    - `slots`: named resources of limited capacity. The task holds them from its start until the performer releases
-      them or the task ends.
-    - `budget`: timeout in seconds. None means no limit.
-    - `parts`: by the id of a need, the part of it that is enough. The need's performer reports it with
+    - `needs`: the tasks that must succeed first
+    - `after`: the tasks that must finish first, whether or not they succeed
+    - `slots`: named resources with limited capacity, held from the task's start until it releases them or finishes
+    - `budget`: the timeout in seconds, or None for no limit
+    - `parts`: for some of the `needs`, the milestone that is enough to start. The other task reports it by calling
       `TaskHold.reached`.
     """
 
@@ -53,12 +52,14 @@ class Task:
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The result of a task. `started` and `finished` are event loop times, or None if the task never ran. `parts`
-    contains the times at which the task reached its parts.
+    """The result of a task.
 
-    A task that failed or timed out has a `problem`. The others may have a `note` for people.
-    `blocked_by` is the task whose failure caused this one to be skipped. `is_foreign`: another
-    operator runs this task, or one that it needs. `kept_by` is the program that applies what a removal has left.
+    - `problem`: set if the task failed or timed out. Other outcomes may have a human-readable `note`.
+    - `started`, `finished`: event loop times, or None if the task never ran
+    - `parts`: the time at which the task reached each milestone
+    - `blocked_by`: the task whose failure caused this one to be skipped
+    - `is_foreign`: whether this task, or one that it depends on, is run by another operator
+    - `kept_by`: the tool that manages the objects that a removal left in place
     """
 
     outcome: Outcome
@@ -73,67 +74,70 @@ class Result:
 
     @classmethod
     def failed(cls, cause: str, remedy: str = "", *, code: str = "") -> Result:
-        """The result of a task that has failed."""
+        """Return the result for a failed task."""
         return cls("failed", problem=Problem(cause, remedy, code=str(code)))
 
     @property
     def reason(self) -> str | None:
-        """Why the task has this outcome."""
+        """The explanation of the outcome: the problem's cause if there is one, or else the note."""
         return self.problem.cause if self.problem is not None else self.note
 
 
 def skip_for(need: str, *, is_foreign: bool = False) -> Result:
-    """The result of a task that does not run because the task `need` has not succeeded."""
+    """Return the result for a task that is skipped because its dependency `need` did not succeed."""
     return Result("skipped", f"needs {need}", blocked_by=need, is_foreign=is_foreign)
 
 
 class TaskHold:
-    """Reports of a running task before its end.
+    """A handle through which a running task reports progress to the scheduler.
 
-    `release` returns its slots early (Helm has finished, but pods are still starting). `reached` starts tasks that
-    only wait for a part of it.
+    `release` frees the task's slots early, for example when Helm has finished but pods are still starting. `reached`
+    reports a milestone, which unblocks the tasks that are only waiting for that milestone.
     """
 
     def __init__(self, release: Callable[[], None], reached: Callable[[Hashable], None] = lambda part: None) -> None:
         self._release: Callable[[], None] | None = release
         self._reached = reached
-        #: event loop time of each part that was reached
+        #: The event loop time at which each milestone was reached.
         self.parts: dict[Hashable, float] = {}
 
     def reached(self, part: Hashable) -> None:
-        """Report that a part is done, whatever the task's result will be. Later calls have no effect."""
+        """Report that a milestone was reached, regardless of how the task ends. Repeated calls have no effect."""
         if part not in self.parts:
             self.parts[part] = asyncio.get_running_loop().time()
             self._reached(part)
 
     def release(self) -> None:
-        """Return the slots. Later calls have no effect."""
+        """Release the task's slots. Repeated calls have no effect."""
         if self._release is not None:
             release = self._release
             self._release = None
             release()
 
 
-#: carries out a task and returns its result; an exception means that the task has failed
+#: A function that runs a task and returns its result. If it raises, the task fails.
 Performer = Callable[[Task, TaskHold], Awaitable[Result]]
-#: called for every task that starts (without a result), and for every task that ended or was skipped
+#: A callback for when a task starts (with None as the result), and when it finishes or is skipped.
 Observer = Callable[[Task, Result | None], None]
 
 
 class ControlCallbacks:
-    """Callbacks for the effects of a `RunControl`'s orders. These do nothing."""
+    """Callbacks that report the effects of the commands sent to a `RunControl`. By default, they do nothing."""
 
     def paused(self, paused: bool) -> None:
-        """No new tasks start (`paused`), or they start again."""
+        """Handle the run being paused or resumed. No new tasks start during a pause."""
 
     def held(self, failed: tuple[str, ...]) -> None:
-        """The run waits, because only failed tasks remain, which can be tried again. Empty if the run continues."""
+        """Handle the run being held so that the user can retry the `failed` tasks.
+
+        An empty tuple means it has resumed.
+        """
 
     def requeued(self, task: Task) -> None:
-        """The task will run again, or a skipped task may run after all."""
+        """Handle a task being queued again, either to retry it or because it is no longer skipped."""
 
     def extended(self, task: Task | None, seconds: float, budget: float | None) -> None:
-        """The timeout of a running task was extended to `budget` seconds in total. `task` is None for the whole run."""
+        """Handle a timeout being extended to a total of `budget` seconds. `task` is None for the run's own timeout."""
 
 
 async def execute(
@@ -146,12 +150,12 @@ async def execute(
     control: RunControl | None = None,
     attend: ControlCallbacks | None = None,
 ) -> dict[str, Result]:
-    """Run the graph to its end, and return a result for each task in the given order.
+    """Run all tasks and return their results, in the order given.
 
-    With a `control`, the run does not end while failed tasks can be tried again.
+    Each task must come after its dependencies in `tasks`, or ValueError is raised. The order also determines which task
+    gets a free slot first. `capacity` sets the size of each named slot, which defaults to 1.
 
-    In `tasks` needs must precede the tasks that need them (ValueError otherwise). This order also sets the priority
-    for slots. `capacity` limits slots by name. Slots without an entry have capacity 1.
+    If `control` is given, the run stays open after a failure so that the user can retry the failed tasks.
     """
     free = dict(capacity or {})
     cancel = cancel or Cancellation()
@@ -162,7 +166,7 @@ async def execute(
 class _Scheduler:
     tasks: tuple[Task, ...]
     perform: Performer
-    #: the capacity that each slot has left
+    #: The remaining capacity of each slot.
     free: dict[str, int]
     cancel: Cancellation
     observe: Observer
@@ -176,7 +180,7 @@ class _Scheduler:
         self.order = {task.id: index for index, task in enumerate(tasks)}
         self.results: dict[str, Result] = {}
         self.dependants: dict[str, list[Task]] = {task.id: [] for task in tasks}
-        #: tasks that each task still waits for; empty if it is ready, running or done
+        #: The tasks that each task is still waiting for. Empty once it is ready, running or done.
         self.missing: dict[str, set[str]] = {}
         for task in tasks:
             for need in dict.fromkeys((*task.needs, *task.after)):
@@ -187,7 +191,7 @@ class _Scheduler:
         self.reached: set[tuple[str, Hashable]] = set()
         self.ready: list[int] = []  # heap of task indexes, waiting for slots only
         self.running: dict[asyncio.Task[Result], tuple[Task, TaskHold]] = {}
-        self.wake = asyncio.Event()  # set when slots are returned
+        self.wake = asyncio.Event()  # set when slots are released
 
     async def run(self) -> dict[str, Result]:
         for task in self.tasks:
@@ -206,7 +210,7 @@ class _Scheduler:
     async def _run_loop(self, signals: Collection[asyncio.Future[Literal[True]]]) -> None:
         while True:
             self.wake.clear()
-            self._carry_out_orders()
+            self._handle_commands()
             if self.control is None or not self.control.paused:
                 self._start_ready()
             is_idle = not self.running and not self._has_paused_tasks()
@@ -214,7 +218,7 @@ class _Scheduler:
             if is_idle and not is_held:
                 return
             if is_held:
-                self.attend.held(self._failed_tasks())
+                self.attend.held(self._list_failed_tasks())
             ended = await self._wait_for_change(signals)
             if is_held:
                 self.attend.held(())
@@ -223,33 +227,33 @@ class _Scheduler:
                 return
 
     def _has_paused_tasks(self) -> bool:
-        """Whether tasks will start at the end of a pause."""
+        """Return whether any tasks are ready but held back by a pause."""
         is_paused = self.control is not None and self.control.paused
         return is_paused and bool(self.ready) and not self.cancel.stopping.is_set()
 
     async def _wait_for_change(self, signals: Collection[asyncio.Future[Literal[True]]]) -> Collection[object]:
-        """Wait for the end of a task, a free slot, an order or a stop request. Return the futures that have ended."""
+        """Wait for a finished task, a free slot, a user command or a stop request, and return the completed futures."""
         wakes = {asyncio.create_task(self.wake.wait())}
         if self.control is not None:
             wakes.add(asyncio.create_task(self.control.ordered.wait()))
         pending = {signal for signal in signals if not signal.done()}
         futures: set[asyncio.Future[Result] | asyncio.Future[Literal[True]]] = {*self.running, *pending, *wakes}
         ended, _ = await asyncio.wait(futures, return_when=asyncio.FIRST_COMPLETED)
-        for wake in wakes:  # without a wait, during which further tasks could end
+        for wake in wakes:  # not awaited, because more tasks could finish in the meantime
             wake.cancel()
         return ended
 
     def _finish_ended_tasks(self, ended: Collection[object]) -> None:
-        """They finish in the graph's order, so that the order of simultaneous ends is deterministic."""
+        """Record the results of the completed tasks in graph order, so that simultaneous completions are deterministic."""
         finished = [future for future in self.running if future in ended]
         for future in sorted(finished, key=lambda future: self.order[self.running[future][0].id]):
             task, hold = self.running.pop(future)
             hold.release()
             self._finish_task(task, future.result())
 
-    # ------------------------------------------------------------ orders of the user
+    # ------------------------------------------------------------ user commands
 
-    def _carry_out_orders(self) -> None:
+    def _handle_commands(self) -> None:
         for order in self.control.taken() if self.control is not None else ():
             if order.what == "retry":
                 self.given_up = False
@@ -261,33 +265,33 @@ class _Scheduler:
             else:
                 self.attend.paused(order.what == "pause")
 
-    def _failed_tasks(self) -> tuple[str, ...]:
+    def _list_failed_tasks(self) -> tuple[str, ...]:
         bad = {"failed", "timed-out"}
         return tuple(t.id for t in self.tasks if t.id in self.results and self.results[t.id].outcome in bad)
 
     def _should_wait_for_user(self) -> bool:
-        """Whether the run should wait for the user, who can retry failed tasks."""
+        """Return whether the run should stay open so that the user can retry failed tasks."""
         if self.control is None or self.given_up or self.cancel.stopping.is_set():
             return False
-        return bool(self._failed_tasks())
+        return bool(self._list_failed_tasks())
 
     def _retry_task(self, name: str | None) -> None:
-        if name not in self._failed_tasks() or self.cancel.stopping.is_set():
+        if name not in self._list_failed_tasks() or self.cancel.stopping.is_set():
             return
         del self.results[name]
         for dependant in self.dependants[name]:
-            # dependants that still wait for other tasks wait for this one again
+            # Dependants that are still waiting for other tasks must now wait for this one again too.
             if self.missing[dependant.id] and not self._is_part_done(name, dependant):
                 self.missing[dependant.id].add(name)
         for task in (self.tasks[self.order[name]], *self._unskip_tasks()):
             self.attend.requeued(task)
-            if task.id == name or not self.missing[task.id]:  # the others start when their last need ends
+            if task.id == name or not self.missing[task.id]:  # the others start once their dependencies finish
                 heapq.heappush(self.ready, self.order[task.id])
 
     def _unskip_tasks(self) -> list[Task]:
-        """Delete the results of skipped tasks that no failed need blocks any more, and return these tasks."""
+        """Discard the results of skipped tasks that are no longer blocked by a failure, and return those tasks."""
         unskipped = []
-        for task in self.tasks:  # needs come first
+        for task in self.tasks:  # in topological order
             result = self.results.get(task.id)
             if result is None or result.blocked_by is None:
                 continue
@@ -297,7 +301,7 @@ class _Scheduler:
         return unskipped
 
     def _allows_task(self, need: str, task: Task) -> bool:
-        """Whether the state of `need` still allows the task to run."""
+        """Return whether the state of the dependency `need` still allows `task` to run."""
         result = self.results.get(need)
         if result is None or self._is_part_done(need, task):
             return True
@@ -307,7 +311,7 @@ class _Scheduler:
         return need in task.parts and (need, task.parts[need]) in self.reached
 
     def _mark_part_done(self, name: str, part: Hashable) -> None:
-        """Start the tasks that only waited for this part of a running task."""
+        """Record a running task's milestone, and queue the tasks that were only waiting for it."""
         self.reached.add((name, part))
         for dependant in self.dependants[name]:
             missing = self.missing[dependant.id]
@@ -365,17 +369,17 @@ class _Scheduler:
                 result = await self.perform(task, hold)
         except TimeoutError as error:
             if deadline.expired():
-                result = Result("timed-out", problem=Problem(f"not finished within {self.deadlines[task.id][1]:g} s"))
+                result = Result("timed-out", problem=Problem(f"did not finish within {self.deadlines[task.id][1]:g} s"))
             else:
-                result = Result.failed(str(error) or "no response in time")
+                result = Result.failed(str(error) or "timed out waiting for a response")
         except asyncio.CancelledError:
             current = asyncio.current_task()
             if self.cancel.aborting.is_set():
                 result = self._aborted_result()
             elif current is not None and current.cancelling():
                 raise
-            else:  # an operation inside was cancelled, not the task
-                result = Result.failed("another program cancelled an operation")
+            else:  # something inside the task was cancelled, not the task itself
+                result = Result.failed("an operation was cancelled unexpectedly")
         except Exception as error:
             result = Result.failed(*report_bug(error))
         finally:
@@ -384,11 +388,11 @@ class _Scheduler:
         return replace(result, started=started, finished=loop.time(), parts=hold.parts)
 
     def _explain_timeout(self, task: Task, result: Result) -> Result:
-        """Add the failed need to the reason of a timeout, if the task began after only a part of this need was done."""
+        """Turn a timeout into a failure if the task started on a milestone of a dependency that later failed."""
         failed = [n for n in task.parts if n in self.results and self.results[n].outcome in {"failed", "timed-out"}]
         if result.outcome != "timed-out" or not failed or self.cancel.expired:
             return result
-        cause = f"{result.reason}; {failed[0]}, which it depends on, has failed"
+        cause = f"{result.reason}; its dependency {failed[0]} failed"
         return replace(result, outcome="failed", problem=replace(result.problem or Problem(cause), cause=cause))
 
     def _finish_task(self, task: Task, result: Result) -> None:
@@ -397,14 +401,15 @@ class _Scheduler:
         self.observe(task, result)
         for dependant in self.dependants[task.id]:
             missing = self.missing[dependant.id]
-            if not missing:  # it ran after the first attempt, before the user retried this task
+            if not missing:  # it already ran, before the user retried this task
                 continue
             if self._allows_task(task.id, dependant):
                 missing.discard(task.id)
                 if not missing:
                     heapq.heappush(self.ready, self.order[dependant.id])
             elif dependant.id not in self.results:
-                # after a stop it is unknown whether the dependant would have run, so the stop is the reason
+                # After a stop, there is no telling whether the dependant would have run, so report the stop as the
+                # reason.
                 stopped = self.cancel.stopping.is_set()
                 skipped = skip_for(result.blocked_by or task.id, is_foreign=result.is_foreign)
                 self._finish_task(dependant, self._unstarted_result() if stopped else skipped)
@@ -420,7 +425,7 @@ class _Scheduler:
         return Result("cancelled", "stopped")
 
     async def _cancel_running(self) -> None:
-        """Cancel the running tasks, and wait at most `GRACE` seconds for them."""
+        """Cancel the running tasks and wait up to `GRACE` seconds for them to exit."""
         if not self.running:
             return
         for future in self.running:

@@ -1,4 +1,4 @@
-"""Private temporary folder of a run for prepared charts and handed-off files. It is removed after the run."""
+"""A run's private temporary directory, which holds prepared charts and handed-off files and is removed afterwards."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from pathlib import Path
 
 from bevel_tui.clusters.helm.child_process import read_pid_namespace, scratch_prefix
 
-_PREFIX = "bevel-tui-run-"  # followed by the process id, as in `clusters.helm.child_process.scratch_prefix`, which Helm's drivers also use
-#: seconds after which a folder of another PID namespace counts as abandoned
+_PREFIX = "bevel-tui-run-"  # followed by the PID; must match `clusters.helm.child_process.scratch_prefix`
+#: The age, in seconds, at which a directory from another PID namespace counts as abandoned.
 _LONGEST_RUN = 7 * 24 * 3600
 
 
 @contextlib.contextmanager
 def workdir() -> Iterator[Path]:
-    """Yield a private temporary folder (mode 0700). First removes those that interrupted runs of this user have left."""
+    """Yield a private temporary directory (mode 0700), after removing any left by this user's interrupted runs."""
     base = Path(tempfile.gettempdir())
     _remove_old_folders(base)
     folder = Path(tempfile.mkdtemp(prefix=scratch_prefix(), dir=base))
@@ -49,7 +49,7 @@ def _is_own(folder: Path) -> bool:
 
 def _is_alive(pid: int) -> bool:
     if os.name != "posix":
-        return True  # there is no safe way to check the process, so the system's own clean-up removes the folder
+        return True  # there is no safe way to check, so leave the directory to the system's cleanup
     try:
         os.kill(pid, 0)
     except ProcessLookupError:

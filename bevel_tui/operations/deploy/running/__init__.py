@@ -1,1 +1,1 @@
-"""What a run stores about the network before and after its changes, so that later decisions judge what happened."""
+"""Record the network's state before and after a run's changes, so that later runs know what actually happened."""

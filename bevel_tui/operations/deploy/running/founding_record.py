@@ -1,7 +1,7 @@
-"""The founding record during a run: begun before the first change, then settled or complete.
+"""Update the founding record during a run: mark it "begun" before the first change, then "settled" or "complete".
 
-A run may be killed at any time. So it first stores what may happen, and at its end what the clusters show. The record also
-names the organizations that have keys, and their fingerprints.
+A run can be killed at any time, so it first records what may happen, and at the end records what the clusters actually
+show. The record also lists the organizations that have keys, along with their fingerprints.
 """
 
 from __future__ import annotations
@@ -36,11 +36,12 @@ from bevel_tui.tasks import gather_all
 
 
 def begin_record(proposal: Proposal, running: Running, *, is_changing: bool) -> FoundingRecord:
-    """Return the record to store before the first step. Pure.
+    """Return the record to store before the first step. This function does no I/O.
 
-    An organization that may get new keys has no fingerprint until the run has ended, so that the next run can continue.
+    An organization that may get new keys has no fingerprint until the run finishes, so that the next run can resume an
+    interrupted one.
     """
-    former = proposal.former_record
+    previous = proposal.former_record
     state = proposal.new_record
     if state is None:
         return FoundingRecord(None)
@@ -50,22 +51,22 @@ def begin_record(proposal: Proposal, running: Running, *, is_changing: bool) -> 
     changing_names |= {loss.organization for loss in proposal.losses}
     all_keys = _take_fingerprints(proposal, state, running)
     keys = {name: fingerprint for name, fingerprint in all_keys.items() if name not in changing_names}
-    if former is not None and former.is_complete:
-        is_same = former.applied.model_dump() == state.applied.model_dump() and to_data(former) == to_data(state)
+    if previous is not None and previous.is_complete:
+        is_same = previous.applied.model_dump() == state.applied.model_dump() and to_data(previous) == to_data(state)
         if is_same or not is_changing:  # the run only repairs or checks a complete deployment
             return FoundingRecord(state, keys)
-    return FoundingRecord(state.as_begun(former, was_deployed=proposal.was_deployed), keys)
+    return FoundingRecord(state.as_begun(previous, was_deployed=proposal.was_deployed), keys)
 
 
 def end_record(proposal: Proposal, begun: FoundingRecord, running: Running, *, is_complete: bool) -> FoundingRecord:
-    """Return the record with what has happened, and with new fingerprints if all steps are complete. Pure."""
+    """Return the record updated with what happened, including new fingerprints if all steps completed."""
     if begun.state is None:
         return begun
     state = _add_created(proposal, begun.state, running)
     if not state.is_complete:
-        with contextlib.suppress(BevelError):  # the next run settles it
+        with contextlib.suppress(BevelError):  # on failure, the next run settles the record
             settled = settle_past(state, proposal.plan.steps, running, "complete" if is_complete else "settled")
-            # Jobs may still finish, and other operators need the plan of what remains
+            # If incomplete, Jobs may still finish, and other operators need the plan for the remaining work.
             state = settled if is_complete else replace(state, ledger=settled.after(proposal.network).ledger)
     with contextlib.suppress(BevelError):
         if is_complete:
@@ -74,7 +75,10 @@ def end_record(proposal: Proposal, begun: FoundingRecord, running: Running, *, i
 
 
 async def write_after_changes(run: Run, begun: FoundingRecord, *, is_complete: bool) -> None:
-    """Store what has happened, and mark the data with its fingerprints. Errors are ignored: the next run stores the same."""
+    """Record the run's outcome and annotate the ledger data with its fingerprints.
+
+    Errors are ignored, because the next run will record the same information.
+    """
     proposal = run.proposal
     record = begun
 
@@ -89,14 +93,17 @@ async def write_after_changes(run: Run, begun: FoundingRecord, *, is_complete: b
     document = make_founding_document(proposal, record)
     if document is None or record == begun:
         return
-    # A run that changes the founding record holds all Leases, so any one of them excludes it.
+    # Changing the founding record requires all Leases, so holding any one of them rules out a concurrent change.
     names = list_home_clusters(proposal) & set(run.clusters) if is_complete else set(run.leases)
     with contextlib.suppress(BevelError):
         await gather_all(write_records(run.clusters[name], [document]) for name in names)
 
 
 async def settle_before_removal(run: Run) -> None:
-    """Store what the pods and releases show, because `destroy` removes them and keeps the data. Raises BevelError."""
+    """Record the state of the pods and releases before `destroy` removes them and leaves the data.
+
+    Raises BevelError.
+    """
     past = run.proposal.former_record
     records = run.proposal.running.records
     await volumes.mark_after_changes(run, (*run.proposal.former_steps, *run.plan.steps), is_stopping=True)
@@ -114,7 +121,10 @@ async def settle_before_removal(run: Run) -> None:
 
 
 async def _store_recovered(run: Run, past: Past, keys: Mapping[str, fingerprints.Fingerprint]) -> None:
-    """Only the nodes know these facts, so they are stored as those of a stopped network. Raises BevelError and ApiError."""
+    """Store facts recovered from the nodes as the record of a stopped network, since they exist nowhere else.
+
+    Raises BevelError or ApiError.
+    """
     from bevel_tui.network.save import dump_record
 
     state = await evaluate(partial(_add_created, run.proposal, past), run.proposal.running, run.clusters)
@@ -126,7 +136,10 @@ async def _store_recovered(run: Run, past: Past, keys: Mapping[str, fingerprints
 
 
 def _add_created(proposal: Proposal, state: Past, running: Running) -> Past:
-    """Add the organizations that have their keys now. Without a genesis, keys can still be created anew, so none is added."""
+    """Add the organizations that now have keys to `state.created`.
+
+    None are added before the genesis exists, because until then keys can safely be recreated.
+    """
     created = state.created
     unknown = [organization for organization in proposal.own_organizations if organization.name not in created]
     if unknown and has_created_genesis(state.founding, running):
@@ -137,7 +150,10 @@ def _add_created(proposal: Proposal, state: Past, running: Running) -> Past:
 
 
 def _take_fingerprints(proposal: Proposal, state: Past, running: Running) -> dict[str, fingerprints.Fingerprint]:
-    """Return the fingerprints of the organizations with keys. Those of other operators stay as recorded."""
+    """Return the fingerprints of the organizations that have keys.
+
+    Other operators' fingerprints are left as recorded.
+    """
     created = state.created
     now = replace(proposal, running=running)
     own = [organization for organization in proposal.own_organizations if organization.name in created]
@@ -151,8 +167,8 @@ def _take_fingerprint(proposal: Proposal, organization: Organization) -> fingerp
     namespace = proposal.namespace_of(organization)
     genesis = list_genesis_names(network) if organization.name == founder(network).name else ()
     refs = [ObjectRef("v1", "ConfigMap", name, namespace.name) for name in genesis]
-    answers = apply_to_each(lambda ref: proposal.running.get(organization.cluster, ref), refs)
-    config_maps = [config_map for config_map in answers if config_map]
+    results = apply_to_each(lambda ref: proposal.running.get(organization.cluster, ref), refs)
+    config_maps = [config_map for config_map in results if config_map]
     steps = [step for step in proposal.plan.steps if step.organization == organization.name]
     return fingerprints.take_fingerprint([*namespace.secrets, *config_maps], steps, genesis)
 
@@ -160,7 +176,7 @@ def _take_fingerprint(proposal: Proposal, organization: Organization) -> fingerp
 def _list_missing_marks(
     proposal: Proposal, record: FoundingRecord, running: Running
 ) -> list[tuple[str, dict[ObjectRef, str]]]:
-    """Return for each organization its cluster, and the annotations that its objects lack."""
+    """Return each organization's cluster, paired with the fingerprint annotations that its objects are missing."""
     now = replace(proposal, running=running)
     own = [each for each in proposal.own_organizations if record.fingerprints.get(each.name)]
     return apply_to_each(lambda each: (each.cluster, _list_marks(now, each, record.fingerprints[each.name])), own)
@@ -169,12 +185,12 @@ def _list_missing_marks(
 def _list_marks(
     proposal: Proposal, organization: Organization, fingerprint: fingerprints.Fingerprint
 ) -> dict[ObjectRef, str]:
-    """Return the marks that an organization's objects lack. No pod restarts for them."""
+    """Return the fingerprint annotations that an organization's objects are missing. Adding them restarts no pods."""
     network = proposal.network.name
     missing = {}
     for obj, keys in _list_marked_objects(proposal, organization, fingerprint):
         mark = fingerprints.read_mark(obj)
-        is_foreign = organization.state != "new" and not mark[0]  # another program created it
+        is_foreign = organization.state != "new" and not mark[0]  # another tool created the object
         if keys and mark != (network, keys) and not is_foreign:
             missing[obj.ref] = fingerprints.format_mark(network, keys)
     return missing
@@ -183,7 +199,7 @@ def _list_marks(
 def _list_marked_objects(
     proposal: Proposal, organization: Organization, fingerprint: fingerprints.Fingerprint
 ) -> Iterator[tuple[KubeObject, fingerprints.Fingerprint]]:
-    """An organization's keys and claims get a mark, and its namespace if bevel-tui created it."""
+    """Yield the objects to annotate: the organization's Secrets and claims, and its namespace if bevel-tui created it."""
     network = proposal.network
     namespace = proposal.namespace_of(organization)
     steps = select_releases(proposal.plan.steps, organization.name)

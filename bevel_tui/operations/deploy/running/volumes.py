@@ -1,4 +1,4 @@
-"""The marks on the volumes of a run's nodes (`volume_marks`), as a run stores them before and after its changes."""
+"""Update the marks that record which images have used each node's volume (see `volume_marks`) around a run's changes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from bevel_tui.tasks import gather_all
 
 
 async def mark_before_changes(run: Run, steps: Sequence[Step]) -> None:
-    """Store that the images of `steps` may open their volumes from now on. Raises BevelError."""
+    """Record that the images in `steps` may use their nodes' volumes from now on. Raises BevelError."""
     volumes = await run.evaluate(lambda now: list_volumes(now, steps))
     former_steps = {step.id: step for step in run.proposal.former_steps}
 
@@ -30,7 +30,10 @@ async def mark_before_changes(run: Run, steps: Sequence[Step]) -> None:
 
 
 async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bool = False) -> None:
-    """Store which images have opened the volumes. Unless the nodes are stopping, a waiting pod may still start. Raises BevelError."""
+    """Record which images have actually used the volumes. Raises BevelError.
+
+    The images of pods that are still waiting count as possible users too, unless `is_stopping` is set.
+    """
     unique_steps = {step.id: step for step in steps}.values()
     await gather_all(
         _store_mark(run, volume, volume.mark if is_stopping else volume.mark.expect(list_pod_images(volume)))
@@ -42,11 +45,11 @@ async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bo
 async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark) -> None:
     wanted: dict[str, str | None] = {volume_marks.ANNOTATION: volume_marks.format_mark(mark)}
     claim = KubeObject(volume.claim)
-    if Pod(volume.pod).is_ready:  # the volume no longer has the content of a backup
+    if Pod(volume.pod).is_ready:  # the volume has changed since it was restored
         wanted[RESTORED] = None
     if all(claim.annotations.get(name) == text for name, text in wanted.items()):
         return
-    # without the permission or the claim, the next run treats the volume as unknown
+    # If the claim is gone or cannot be patched, the next run treats the volume as unknown.
     with contextlib.suppress(ApiError):
         patch = {"metadata": {"annotations": wanted}}
         await run.clusters[volume.step.cluster].client.patch(claim.ref, patch)
