@@ -1,1 +1,1 @@
-"""Whether a ledger takes transactions, from whom, and which link of their path is broken. Pure."""
+"""Determine whether a ledger accepts transactions, from whom, and which link on their path is broken. Does no I/O."""

@@ -1,6 +1,6 @@
-"""The nodes and pods on the broken path of a ledger, and the order in which a diagnosis looks at them.
+"""Find the nodes and pods on a ledger's broken path, in the order in which a diagnosis examines them.
 
-Only these pods are measured, and findings about them come before all others.
+Resource usage is measured only for these pods, and findings about them are listed first.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-_VOTERS = frozenset({"validator", "orderer"})
+_VOTER_ROLES = frozenset({"validator", "orderer"})
 
 
 class PathPod(NamedTuple):
@@ -28,16 +28,16 @@ class PathPod(NamedTuple):
 
     @property
     def item(self) -> ClusterItem:
-        """The pod as the subject of findings."""
+        """The `ClusterItem` that identifies the pod in findings."""
         return locate(self.cluster, "Pod", self.pod)
 
     @property
     def name(self) -> str:
-        """The name of its ledger node, or of the gateway."""
+        """The name of the ledger node or gateway that the pod belongs to."""
         return str(self.state.node) if self.state else f"the gateway in {self.cluster.cluster}"
 
     def list_items(self) -> Iterator[ClusterItem]:
-        """The pod, its volumes and its machine."""
+        """Yield the items for the pod, its volume claims and its Kubernetes node."""
         yield self.item
         for claim in list_claim_names(self.pod):
             yield self.item._replace(kind="PersistentVolumeClaim", name=claim)
@@ -45,7 +45,7 @@ class PathPod(NamedTuple):
 
 
 def sort_links(health: Health) -> list[BrokenLink]:
-    """The broken links by their effect: first those that stop the ledger, then those that block an organization."""
+    """Return the broken links by impact: first those that stop the ledger, then those that block an organization."""
 
     def rank(broken: BrokenLink) -> tuple[bool, bool, bool]:
         is_blocking = broken.state.node.organization in health.blocked
@@ -55,10 +55,13 @@ def sort_links(health: Health) -> list[BrokenLink]:
 
 
 def list_path_nodes(health: Health) -> list[NodeState]:
-    """The nodes at the ends of the broken links. If the ledger has stopped without a failed node, all voters count."""
+    """Return the nodes at either end of the broken links.
+
+    If the ledger has stopped even though no node has failed, all voters are included.
+    """
     states = [*health.culprits]
     if health.stopped and not health.culprits:
-        states += (state for state in health.nodes if state.node.role in _VOTERS)
+        states += (state for state in health.nodes if state.node.role in _VOTER_ROLES)
     for broken in sort_links(health):
         states += (broken.state, *broken.far_ends)
     separated = {name for pair in (*health.cuts, *health.unreached) for name in pair}
@@ -69,7 +72,10 @@ def list_path_nodes(health: Health) -> list[NodeState]:
 
 
 def list_path_pods(snapshot: Snapshot, health: Health) -> list[PathPod]:
-    """The pods of `list_path_nodes`, then those of the gateways at which checks have failed. Empty for a healthy ledger."""
+    """Return the pods of `list_path_nodes`, followed by the pods of any gateways at which checks failed.
+
+    The list is empty for a healthy ledger.
+    """
     pods: list[PathPod] = []
     for state in list_path_nodes(health):
         cluster = snapshot.cluster(state.cluster)
@@ -79,7 +85,7 @@ def list_path_pods(snapshot: Snapshot, health: Health) -> list[PathPod]:
 
 
 def list_all_path_pods(snapshot: Snapshot) -> list[PathPod]:
-    """The pods on the broken paths of all networks."""
+    """Return the pods on the broken paths of all networks."""
     healths = (judge_health(snapshot, network) for network in snapshot.networks)
     return [pod for health in healths for pod in list_path_pods(snapshot, health)]
 

@@ -1,4 +1,4 @@
-"""Build the `Health` of a network from a snapshot: first its services, then the path of each organization."""
+"""Build a network's `Health` from a snapshot by evaluating its services and then each organization's path to them."""
 
 from __future__ import annotations
 
@@ -23,26 +23,29 @@ from bevel_tui.reachability.ledger_judge import judge_channels
 from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
-#: ids of checks
+#: check IDs
 WORKS = "ledger-works"
 TRANSACTION = "ledger-transaction"
-#: the fact of a check that names its network
+#: the key in a check's facts that holds the name of its network
 NETWORK_FACT = "network"
-#: the steps after which a client has sent its transaction
-_LAST_STEPS = frozenset({"ordering", "pool"})
+#: the request steps that complete the submission of a transaction
+_SUBMISSION_STEPS = frozenset({"ordering", "pool"})
 
 
 def judge_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
-    """The health of one network. The answer is no as soon as one channel or contract works for nobody."""
+    """Return the health of one network. The answer is "no" if any channel or contract is unusable for everyone."""
     key = ("health", network.name)
     if key not in snapshot.memo:
-        snapshot.memo[key] = _judge_network(_select_network(snapshot, network), network)
+        snapshot.memo[key] = _evaluate_network(_select_network(snapshot, network), network)
     health: Health = snapshot.memo[key]
     return health
 
 
 def judge_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
-    """The state of the connections (from, to) between clusters: failed, or ok if their nodes all see each other."""
+    """Return the known state of each (from, to) connection between clusters.
+
+    A connection is "failed" if it is cut, and "ok" if the nodes in both clusters see all of their peers.
+    """
     working: set[tuple[str, str]] = set()
     broken: set[tuple[str, str]] = set()
     for network in snapshot.networks:
@@ -50,51 +53,58 @@ def judge_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
         broken |= health.cuts
         for channel in health.channels:
             reports = list_peer_reports(health.nodes, channel)
-            if count_seen(reports) == len(reports):  # more would be nodes in unknown clusters
+            if count_seen(reports) == len(reports):  # a higher count would include nodes in unknown clusters
                 clusters = {report.source.cluster for report in reports if count_seen([report]) == len(reports)}
                 working.update(permutations(clusters, 2))
     return dict.fromkeys(working, "ok") | dict.fromkeys(broken, "failed")
 
 
 def _select_network(snapshot: Snapshot, network: NetworkFacts) -> Snapshot:
-    """The snapshot without what was asked of other networks. Checks name their network if a watch has several."""
+    """Return the snapshot without the checks and responses of other networks.
+
+    If several networks are watched, each check records which one it belongs to.
+    """
     checks = [c for c in snapshot.checks if c.cluster in network.clusters or not network.clusters]
     own = tuple(check for check in checks if check.facts.get(NETWORK_FACT, network.name) == network.name)
     return replace(snapshot, checks=own, answers=tuple(one for one in snapshot.answers if one.network == network.name))
 
 
-def _judge_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
+def _evaluate_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     shape = read_shape(network.document)
     states = tuple(list_node_states(snapshot, network))
     if shape is None or not states:
-        return Health("unknown", "the snapshot does not describe its nodes")
+        return Health("unknown", "the snapshot has no information about the nodes")
     readings = (figures for state in states for figures in state.figures)
     channels = judge_channels(readings, shape.metrics.longest_pause if shape.metrics else 0.0)
-    unjudged = Health("yes", "", states, channels=channels)
+    base = Health("yes", "", states, channels=channels)
     if is_stopped(snapshot, network):
-        return replace(unjudged, answer="no", reason="the network is stopped, and its data is kept")
+        return replace(base, answer="no", reason="the network is stopped (its data is retained)")
     is_changing = at_work(snapshot, network.name)
     if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
-        return replace(unjudged, answer="no", reason="no node is installed")
+        return replace(base, answer="no", reason="no nodes are installed")
     shape = replace(shape, services=tuple(_use_listed_voters(network, shape, service) for service in shape.services))
-    health = _apply_checks(snapshot, network, shape, _judge_paths(snapshot, network, shape, unjudged))
+    health = _apply_checks(snapshot, network, shape, _evaluate_paths(snapshot, network, shape, base))
     works_for_all = health.answer == "yes" and not health.is_split and not health.blocked
     if is_changing and not works_for_all:
-        reason = "a run of bevel-tui is changing the network"
-        return replace(unjudged, answer="unknown", reason=reason, is_changing=True)
-    return _note_missing_answers(health)
+        reason = "a bevel-tui run is changing the network"
+        return replace(base, answer="unknown", reason=reason, is_changing=True)
+    return _note_unqueried_nodes(health)
 
 
-def _note_missing_answers(health: Health) -> Health:
-    """Say so if nothing speaks against the ledger, and a running node has not been asked yet."""
+def _note_unqueried_nodes(health: Health) -> Health:
+    """If the answer is unknown only because a running node has not been queried yet, give that as the reason."""
     is_open = health.answer == "unknown" and not (health.broken_links or health.cuts or health.stuck_pools)
     if is_open and any(state.unasked and not state.answers for state in health.nodes):
-        return replace(health, reason="its nodes have not been asked yet", is_asking=True)
+        return replace(health, reason="the nodes have not been queried yet", is_asking=True)
     return health
 
 
 def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Service) -> Service:
-    """The ledger counts its own list. Administrators can change that by hand, and some ledgers keep voters that have left."""
+    """Return a consensus service with its quorum based on the voters that the ledger itself lists.
+
+    They can differ from the preset: administrators can change the list manually, and some ledgers keep voters that have
+    left.
+    """
     listed = next((voters for voters in network.voters if voters.channel == service.channel), None)
     if service.kind != "consensus" or listed is None:
         return service
@@ -103,36 +113,37 @@ def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Servi
     return replace(service, quorum=quorum, strangers=listed.strangers)
 
 
-def _judge_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
+def _evaluate_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
     links = tuple(PathJudge(snapshot, network, shape, health).find_broken_links())
-    health, unreached = replace(health, broken_links=links), find_unreached(snapshot, health.nodes, links)
-    if not list_other_ledgers(snapshot):  # the nodes of two ledgers refuse each other over a link that works
+    unreached = find_unreached(snapshot, health.nodes, links)
+    health = replace(health, broken_links=links)
+    if not list_other_ledgers(snapshot):  # nodes of different ledgers reject each other even if the link works
         health = add_splits(health, shape, unreached)
     judge = ServiceJudge(snapshot, shape, health, unreached)
     services = [(service, judge.judge_service(service)) for service in judge.list_services()]
-    entries = _list_entries(judge, shape)
-    organizations = {name: _judge_organization(judge, services, own, links) for name, own in entries.items()}
+    entries = _list_entry_nodes(judge, shape)
+    organizations = {name: _evaluate_organization(judge, services, own, links) for name, own in entries.items()}
     health = replace(health, organizations=organizations)
-    refusals = [(service, verdict) for service, verdict in services if verdict.answer == "no"]
-    if refusals:
-        return _add_stopped_services(health, refusals, judge)
+    failures = [(service, verdict) for service, verdict in services if verdict.answer == "no"]
+    if failures:
+        return _add_stopped_services(health, failures, judge)
     if organizations and len(health.blocked) == len(organizations):
-        return _block_everybody(health, has_failed_relay=bool(unreached))
+        return _report_all_blocked(health, has_failed_relay=bool(unreached))
     health = replace(health, stuck_pools=judge.stuck_pools)
-    return _add_doubts(health, [verdict.reason for _, verdict in services if verdict.answer == "unknown"])
+    return _add_uncertainty(health, [verdict.reason for _, verdict in services if verdict.answer == "unknown"])
 
 
-def _add_stopped_services(health: Health, refusals: Sequence[tuple[Service, Verdict]], judge: ServiceJudge) -> Health:
-    first_service, first_verdict = refusals[0]
-    culprits = {state.node: state for _, verdict in refusals for state in verdict.culprits}
+def _add_stopped_services(health: Health, failures: Sequence[tuple[Service, Verdict]], judge: ServiceJudge) -> Health:
+    first_service, first_verdict = failures[0]
+    culprits = {state.node: state for _, verdict in failures for state in verdict.culprits}
     is_unexplained = not culprits and judge.has_connected_quorum(first_service)
     return replace(
         health,
         answer="no",
         reason=describe_split(health) if health.cuts else first_verdict.reason,
-        stopped=tuple(service.name for service, _ in refusals),
+        stopped=tuple(service.name for service, _ in failures),
         culprits=tuple(culprits.values()),
-        lacks_consensus=any(service.kind == "consensus" for service, _ in refusals),
+        lacks_consensus=any(service.kind == "consensus" for service, _ in failures),
         strangers=judge.list_needed_strangers(first_service),
         has_connected_quorum=is_unexplained,
         has_grown_rounds=is_unexplained and judge.has_regained_quorum(first_service),
@@ -140,30 +151,38 @@ def _add_stopped_services(health: Health, refusals: Sequence[tuple[Service, Verd
     )
 
 
-def _block_everybody(health: Health, *, has_failed_relay: bool) -> Health:
-    """The services work, but no organization reaches them. A failed relay shows that other nodes meet the broken links, too."""
+def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
+    """Return the health of a network whose services work but cannot be reached by any organization.
+
+    A failed relay shows that the broken links also affect other nodes, not just this machine.
+    """
     links = {broken.link for broken in health.broken_links if not broken.is_doubt}
     if links - {"requests"} and has_failed_relay:
         return replace(health, answer="no", reason=_describe_fault(health))
     reason = health.organizations[health.blocked[0]].reason
     if links and links <= LOCAL_LINKS:
-        return replace(health, answer="unknown", reason=f"this machine reaches no node: {reason}")
+        return replace(health, answer="unknown", reason=f"no node is reachable from this machine: {reason}")
     return replace(health, answer="no", reason=reason)
 
 
-def _add_doubts(health: Health, doubts: Sequence[str]) -> Health:
-    """The answer is unknown if a service is in doubt, or if all organizations that are not blocked are."""
+def _add_uncertainty(health: Health, uncertainties: Sequence[str]) -> Health:
+    """Set the answer to "unknown" if a service is unconfirmed, or if every organization that is not blocked is."""
     verdicts = health.organizations.values()
     has_evidence = health.blocked or any(broken.is_doubt for broken in health.broken_links)
     if has_evidence and all(verdict.answer != "yes" for verdict in verdicts):
-        doubts = [*doubts, *(verdict.reason for verdict in verdicts if verdict.answer == "unknown")]
-    if not doubts:
+        uncertainties = [*uncertainties, *(verdict.reason for verdict in verdicts if verdict.answer == "unknown")]
+    if not uncertainties:
         return replace(health, reason=_describe_restriction(health))
-    return replace(health, answer="unknown", reason="; ".join(filter(None, (doubts[0], _describe_fault(health)))))
+    return replace(
+        health, answer="unknown", reason="; ".join(filter(None, (uncertainties[0], _describe_fault(health))))
+    )
 
 
-def _list_entries(judge: ServiceJudge, shape: LedgerShape) -> dict[str, list[NodeState]]:
-    """The nodes to which the clients of each organization connect. On a chain without endorsers, voters also serve clients."""
+def _list_entry_nodes(judge: ServiceJudge, shape: LedgerShape) -> dict[str, list[NodeState]]:
+    """Return the nodes that each organization's clients connect to.
+
+    On a chain without endorsers, voters also serve clients.
+    """
     entries: dict[str, list[NodeState]] = {}
     has_endorsers = any(service.kind == "endorsement" for service in shape.services)
     for kind in ("access",) if has_endorsers or shape.metrics is None else ("access", "consensus"):
@@ -175,13 +194,13 @@ def _list_entries(judge: ServiceJudge, shape: LedgerShape) -> dict[str, list[Nod
     return entries
 
 
-def _judge_organization(
+def _evaluate_organization(
     judge: ServiceJudge,
     services: Sequence[tuple[Service, Verdict]],
     entries: Sequence[NodeState],
     links: Sequence[BrokenLink],
 ) -> Verdict:
-    """The worst verdict on the organization's path. Among equals, the one nearest to the ledger counts."""
+    """Return the worst result on an organization's path. In a tie, the one closest to the ledger wins."""
     organization = entries[0].node.organization
     cluster = entries[0].cluster
     verdicts = []
@@ -189,23 +208,23 @@ def _judge_organization(
         if verdict.answer != "no":
             verdicts.append(judge.judge_sender(service, organization, cluster))
         verdicts.append(verdict)
-    # clients stay with the node that they know, so another one only helps if requests pass there
-    if not _has_passing_requests(entries, links):
+    # clients do not fail over, so another node only counts if requests are succeeding there
+    if not _has_successful_requests(entries, links):
         for broken in links:
             if broken.link == "requests" and broken.state.node.organization == organization:
                 verdicts.append(Verdict("unknown" if broken.is_doubt else "no", broken.reason))
-    return min(*verdicts, _judge_entries(entries, links), YES, key=rank_verdict)
+    return min(*verdicts, _evaluate_entry_nodes(entries, links), YES, key=rank_verdict)
 
 
-def _has_passing_requests(entries: Sequence[NodeState], links: Sequence[BrokenLink]) -> bool:
-    """Whether clients send transactions through one of these nodes that has no broken link."""
+def _has_successful_requests(entries: Sequence[NodeState], links: Sequence[BrokenLink]) -> bool:
+    """Return whether clients are successfully sending transactions through one of these nodes that has no broken link."""
     affected = {broken.state.node for broken in links}
     all_counts = [counts for state in entries if state.node not in affected for counts in state.requests]
-    return any(counts.is_passing and counts.step in _LAST_STEPS for counts in all_counts)
+    return any(counts.is_passing and counts.step in _SUBMISSION_STEPS for counts in all_counts)
 
 
-def _judge_entries(entries: Sequence[NodeState], links: Sequence[BrokenLink]) -> Verdict:
-    """Whether the clients of an organization have a node that works and reaches its partners."""
+def _evaluate_entry_nodes(entries: Sequence[NodeState], links: Sequence[BrokenLink]) -> Verdict:
+    """Evaluate whether an organization's clients have a working node that can reach the other organizations."""
     reasons = {broken.state.node: broken.reason for broken in links if not broken.is_doubt}
     usable = [state for state in entries if state.node not in reasons]
     if not usable:
@@ -213,20 +232,22 @@ def _judge_entries(entries: Sequence[NodeState], links: Sequence[BrokenLink]) ->
         return Verdict("no", describe_failures(entries) if is_down else reasons[entries[0].node])
     if not any(state.is_working for state in usable):
         return Verdict("unknown", describe_unasked(usable))
-    return _judge_relays([answer for state in usable for answer in state.relayed])
+    return _evaluate_relays([answer for state in usable for answer in state.relayed])
 
 
-def _judge_relays(answers: Sequence[ProgramAnswer]) -> Verdict:
-    """Whether any node of an organization has reached each partner."""
+def _evaluate_relays(answers: Sequence[ProgramAnswer]) -> Verdict:
+    """Evaluate whether at least one of an organization's nodes has reached each partner organization."""
     reached = {answer.partner for answer in answers if answer.state == "answers"}
     for one in answers:
         if one.partner not in reached:
-            return Verdict("unknown", f"the way from {one.organization} to {one.partner} is not proved ({one.detail})")
+            return Verdict(
+                "unknown", f"connectivity from {one.organization} to {one.partner} is unconfirmed ({one.detail})"
+            )
     return YES
 
 
 def _describe_restriction(health: Health) -> str:
-    """What follows "takes transactions, but". Empty if nothing is wrong."""
+    """Return the clause that follows "accepts transactions, but", or an empty string if nothing is wrong."""
     if health.blocked:
         return f"not from {join_names(health.blocked, most=3)}: {health.organizations[health.blocked[0]].reason}"
     fault = _describe_fault(health)
@@ -235,12 +256,12 @@ def _describe_restriction(health: Health) -> str:
     for name, verdict in health.organizations.items():
         is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
         if verdict.answer == "unknown" and is_ours:
-            return f"perhaps not from {name}: {verdict.reason}"
+            return f"possibly not from {name}: {verdict.reason}"
     return next((broken.reason for broken in health.broken_links), "")
 
 
 def _describe_fault(health: Health) -> str:
-    """The cuts, or else the broken links that are nearest to the ledger. Empty if none is proved."""
+    """Describe the partition, or else the broken links closest to the ledger. Return "" if no fault is confirmed."""
     if health.is_split:
         return describe_split(health)
     down = [state for state in health.nodes if state.state == "down"]
@@ -250,17 +271,21 @@ def _describe_fault(health: Health) -> str:
 
 
 def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
-    """A transaction is the best evidence. Where the nodes cannot be asked, a failed check of the ledger raises a doubt."""
+    """Adjust the health to the results of the ledger checks.
+
+    A test transaction is the strongest evidence. On platforms whose nodes cannot be queried, a failed ledger check
+    turns "yes" into "unknown".
+    """
     if health.answer == "no":
         return health
     sent = {check.status: check for check in snapshot.checks if check.id == TRANSACTION}
     if "failed" in sent:
-        return replace(health, answer="no", reason=f"the test transaction has failed: {sent['failed'].summary}")
+        return replace(health, answer="no", reason=f"the test transaction failed: {sent['failed'].summary}")
     if "ok" in sent:
         organizations = {name: one if one.answer == "no" else YES for name, one in health.organizations.items()}
         proved = replace(health, answer="yes", organizations=organizations)
         return replace(proved, reason=_describe_restriction(proved))
     has_failed = any((c.id, c.target, c.status) == (WORKS, network.name, "failed") for c in snapshot.checks)
     if shape.metrics is None and has_failed and health.answer == "yes":
-        return replace(health, answer="unknown", reason="enough nodes are ready, but a check of the ledger has failed")
+        return replace(health, answer="unknown", reason="enough nodes are ready, but a ledger check failed")
     return health

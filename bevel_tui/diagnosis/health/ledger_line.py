@@ -1,7 +1,8 @@
-"""The Ledger line: `Health` as the check ``ledger-works``, so that events, screens and JSON carry it like any other check.
+"""Build the Ledger line, which presents `Health` as the check ``ledger-works``.
 
-The summary always begins with the answer. The status decides exit codes: it is ``failed`` if anything needs a repair, even if
-the ledger takes transactions. Views take the sign from the fact ``answer``.
+Events, screens and JSON output can then treat it like any other check. The summary always starts with the answer. The
+status determines the exit code, and is ``failed`` if anything needs repair, even if the ledger accepts transactions.
+Views choose their symbol from the ``answer`` fact.
 """
 
 from __future__ import annotations
@@ -16,14 +17,19 @@ _CODE = "ledger-not-everywhere"
 
 
 def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
-    """One line for each network. Its facts are ``answer`` (yes, no or unknown) and, if only some cannot send, ``not-from``.
+    """Return the Ledger line of each network.
 
-    ``note`` is `Health.note`. ``impaired`` is set if the answer is unknown, although a fault is certain.
+    Each line has these facts:
+
+    - ``answer``: yes, no or unknown.
+    - ``not-from``: the organizations that cannot send transactions, if others can.
+    - ``note``: `Health.note`, if there is one.
+    - ``impaired``: set if the answer is unknown but a fault is certain.
     """
-    return [_write_line(snapshot, network) for network in snapshot.networks]
+    return [_build_line(snapshot, network) for network in snapshot.networks]
 
 
-def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
+def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     health = judge_health(snapshot, network)
     total = _find_total(snapshot, network)
     facts = {**total.facts, "answer": health.answer}
@@ -33,7 +39,7 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
         facts["note"] = health.note
     if health.answer == "unknown" and health.has_certain_fault:
         facts["impaired"] = "yes"
-    summary = "; ".join(filter(None, (_write_summary(health, total), health.note)))
+    summary = "; ".join(filter(None, (_build_summary(health, total), health.note)))
     line = total.model_copy(update={"summary": summary, "facts": facts})
     if health.needs_repair:
         return _mark_failed(line, health, network)
@@ -46,7 +52,7 @@ def _write_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
 
 
 def _find_total(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
-    """What the checks of the single nodes add up to. Without checks, an empty result that has passed."""
+    """Return the combined result of the individual node checks, or an empty passing result if none have run."""
     for check in reversed(snapshot.checks):
         if (check.id, check.target) == (WORKS, network.name) and check.status != "skipped":
             return check
@@ -54,10 +60,10 @@ def _find_total(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     return CheckResult(id=WORKS, cluster=cluster, target=network.name, status="ok", summary="")
 
 
-def _write_summary(health: Health, total: CheckResult) -> str:
+def _build_summary(health: Health, total: CheckResult) -> str:
     if health.answer == "yes" and not health.reason and total.status != "ok":
         return f"{health.sentence}, but {total.summary}"
-    is_explained = health.reason and health.nodes  # some platforms describe no nodes, and only have checks
+    is_explained = health.reason and health.nodes  # some platforms have only checks, and no node information
     if is_explained or not total.summary:
         return health.sentence
     return f"{health.sentence}; {total.summary}"
@@ -65,7 +71,7 @@ def _write_summary(health: Health, total: CheckResult) -> str:
 
 def _mark_failed(line: CheckResult, health: Health, network: NetworkFacts) -> CheckResult:
     remedy = line.remedy or "To find the cause, run bevel-tui diagnose."
-    if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not ask chaincodes
+    if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not query chaincodes
         remedy = f"{CHECK_CHAINCODE} To list manual changes, run bevel-tui plan {network.name} --diff."
     evidence = (*dict.fromkeys(broken.error for broken in health.broken_links if broken.error), *line.evidence)
     return line.model_copy(update={"status": "failed", "code": _CODE, "remedy": remedy, "evidence": evidence})

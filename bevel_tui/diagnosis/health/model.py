@@ -1,7 +1,9 @@
-"""The health of a network as one value. `status`, `diagnose`, `check`, the dashboard, `mcp` and a deployment all show this.
+"""The health of a network as a single value, shared by `status`, `diagnose`, `check`, the dashboard, `mcp` and
+deployments.
 
-A transaction has a path: name, load balancer, gateway, route, Service, pod, program, and then endorsers and quorum. Only the
-broken link that is nearest to the ledger counts for a node, because the links before it fail as a consequence.
+A transaction follows a path: DNS name, load balancer, gateway, route, Service, pod, process, and finally the endorsers
+and the quorum. For each node, only the broken link closest to the ledger is reported, because the links before it fail
+as a consequence.
 """
 
 from __future__ import annotations
@@ -17,32 +19,39 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.text.enumerations import join_names
 
 Answer = Literal["yes", "no", "unknown"]
-#: from the client to the ledger. ``requests``: those of clients fail at a node that works otherwise. ``blocks``: the node does not
-#: get the new blocks. ``download``: it gets the old ones first, which needs no repair. ``vote``: a voter only follows the others
+#: The links from the client to the ledger. The less obvious ones:
+#: - ``requests``: client requests fail on a node that otherwise works.
+#: - ``blocks``: the node is not receiving new blocks.
+#: - ``download``: the node is still syncing old blocks, which needs no repair.
+#: - ``vote``: a voter follows the others but does not vote.
 Link = Literal[
     "name", "load balancer", "gateway", "route", "Service", "pod", "program",
     "requests", "chaincode", "channel", "blocks", "download", "vote",
 ]  # fmt: skip
-#: the links with which a running node does not count for a service
+#: links that, when broken, keep a running node from counting towards a service's quorum
 DISABLING = frozenset[Link]({"chaincode", "channel", "vote"})
-#: said of a node that answers at a forwarded port
-UNREACHED_POD = "answers, but its gateway cannot connect to it"
-#: transactions behind a nonce gap from which a note is due. A few arrive out of order all the time
+#: describes a node that responds on a forwarded port but not through its gateway
+UNREACHED_POD = "is responding, but its gateway cannot connect to it"
+#: minimum number of transactions behind a nonce gap that is worth a note; a few always arrive out of order
 _NOTABLE_GAP = 10
-#: connections from the pods of one cluster to another cluster
+#: (from, to): connections from the pods of one cluster to another cluster
 Direction = tuple[str, str]
-#: connections from the nodes of one organization to those of another
+#: (from, to): connections from the nodes of one organization to those of another
 Partners = tuple[str, str]
 
 
 @dataclass(frozen=True, slots=True)
 class BrokenLink:
-    """The broken link on the path to a node. `reason` is a clause. `host` and `check` are set if a check has found it.
+    """The broken link on the path to a node.
 
-    - `channels`, `contract`: only these are affected. Empty: all.
-    - `far_ends`: the nodes to which the link leads from this one. `error`: the evidence, in the node's words or numbers.
-    - `is_doubt`: the evidence is no proof.
-    - `step`: where the requests of clients end. `is_refusal`: the node answers them at once, with an error.
+    - `reason`: a clause that describes the fault.
+    - `channels`, `contract`: the channels and contract that are affected. Empty means all.
+    - `far_ends`: the nodes at the other end of the link.
+    - `error`: the evidence, either a message or counters from the node.
+    - `is_doubt`: the fault is suspected but not confirmed.
+    - `step`: the step at which client requests fail.
+    - `is_refusal`: the node rejects these requests immediately.
+    - `host`, `check`: set if a check detected the fault.
     """
 
     link: Link
@@ -61,7 +70,10 @@ class BrokenLink:
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The answer for one service or one organization. `reason` is a clause, and `culprits` are the nodes that it lacks."""
+    """Whether one service or one organization can process transactions: yes, no or unknown.
+
+    `reason` is a clause that explains the answer, and `culprits` are the failed nodes that are responsible.
+    """
 
     answer: Answer
     reason: str = ""
@@ -70,21 +82,25 @@ class Verdict:
 
 @dataclass(frozen=True, slots=True)
 class Health:
-    """`reason` is a clause without a full stop. It is empty only if nothing is wrong.
+    """Whether a ledger accepts transactions, and what is wrong with it.
 
-    - `organizations`: whether the clients of each can send. Organizations without a node for clients are left out.
-    - `channels`: what the nodes' readings show, by the name of the channel.
-    - `stopped`: the names of the services that do not work. Empty for a network that is not deployed.
-    - `culprits`: the nodes that these services lack.
+    - `reason`: a clause without a full stop. It is empty only if nothing is wrong.
+    - `organizations`: whether each organization's clients can send transactions. Organizations that have no node for
+      clients are omitted.
+    - `channels`: the state of each channel according to the nodes' metrics, by name.
+    - `stopped`: the names of the services that are down. Empty for a network that is not deployed.
+    - `culprits`: the failed nodes that these services need.
     - `cuts`: the directions in which clusters cannot connect.
-    - `unreached`: the organizations whose nodes cannot connect to another's, although nothing else on that way is broken.
-    - `stuck_pools`: the nodes whose transactions get into no block, because a link that seems to work loses their messages.
-    - `lacks_consensus`: one of the `stopped` services orders transactions.
-    - `strangers`: voters outside the preset that may be what such a service lacks.
-    - `has_connected_quorum`: the chain has stopped, although enough validators respond and are connected.
-    - `has_grown_rounds`: the validators had lost their quorum. Enough are back and connected, but in different rounds.
-    - `is_asking`: the answer is only unknown because running nodes have not been asked yet.
-    - `is_changing`: it is unknown because a run holds the Lease.
+    - `unreached`: pairs of organizations whose nodes cannot connect, although nothing else on that path is broken.
+    - `stuck_pools`: the nodes whose transactions are not included in blocks, because a link that appears to work is
+      dropping their messages.
+    - `lacks_consensus`: one of the `stopped` services is responsible for ordering transactions.
+    - `strangers`: voters outside the preset that such a service may need for its quorum.
+    - `has_connected_quorum`: the chain has stopped, although enough validators are responding and connected.
+    - `has_grown_rounds`: the validators lost their quorum, and although enough are connected again, they are in
+      different rounds.
+    - `is_asking`: the answer is unknown only because running nodes have not been queried yet.
+    - `is_changing`: the answer is unknown because a run holds the Lease.
     """
 
     answer: Answer
@@ -107,16 +123,16 @@ class Health:
 
     @property
     def sentence(self) -> str:
-        """The answer and its reason, to follow the word "Ledger"."""
+        """The answer and its reason, worded to follow the label "Ledger"."""
         if self.answer == "yes":
-            return f"takes transactions, but {self.reason}" if self.reason else "takes transactions"
+            return f"accepts transactions, but {self.reason}" if self.reason else "accepts transactions"
         if self.answer == "unknown":
-            return f"unknown whether it takes transactions: {self.reason}"
-        return f"takes no transactions: {self.reason}"
+            return f"unknown whether it accepts transactions: {self.reason}"
+        return f"does not accept transactions: {self.reason}"
 
     @property
     def blocked(self) -> tuple[str, ...]:
-        """The organizations whose clients cannot send."""
+        """The organizations whose clients cannot send transactions."""
         return tuple(name for name, verdict in self.organizations.items() if verdict.answer == "no")
 
     @property
@@ -126,23 +142,25 @@ class Health:
 
     @property
     def note(self) -> str:
-        """A clause about something that only affects single clients, and is no fault of the ledger. Usually empty."""
-        gapped, state = max(
-            ((one.gapped, state) for state in self.nodes for one in state.figures), key=itemgetter(0), default=(0, None)
-        )
+        """A clause about an issue that affects only individual clients and is not a ledger fault. Usually empty."""
+        gaps = [(figures.gapped, state) for state in self.nodes for figures in state.figures]
+        gapped, state = max(gaps, key=itemgetter(0), default=(0, None))
         if state is None or gapped < _NOTABLE_GAP or self.answer != "yes":
             return ""
-        return f"{gapped} transactions at {state.node} are waiting for a missing nonce of their sender"
+        return f"{gapped} transactions at {state.node} are queued behind a gap in their sender's nonces"
 
     @property
     def is_impaired(self) -> bool:
-        """Whether a path is broken, or may be. A node that is downloading the chain is not."""
+        """Whether a path is or may be broken. A node that is still syncing does not count."""
         has_broken_link = any(broken.link != "download" for broken in self.broken_links)
         return bool(self.stopped or self.is_split or self.stuck_pools or has_broken_link)
 
     @property
     def has_certain_fault(self) -> bool:
-        """Whether something is broken for everybody. A check from this machine may only fail here, so it does not count."""
+        """Whether there is a confirmed fault.
+
+        Failed checks do not count, because they may fail only from this machine.
+        """
         has_broken_node = any(
             not one.is_doubt and one.check is None and one.link != "download" for one in self.broken_links
         )
@@ -150,14 +168,17 @@ class Health:
 
     @property
     def needs_repair(self) -> bool:
-        """Whether something is broken that does not end by itself."""
+        """Whether there is a fault that will not resolve by itself."""
         waiting = {broken.state.node.organization for broken in self.broken_links if broken.link == "download"}
         lasting = {*DISABLING, "program", "requests"}
         has_broken_node = any(broken.link in lasting and not broken.is_doubt for broken in self.broken_links)
         return bool(self.stopped or self.is_split or set(self.blocked) - waiting or has_broken_node)
 
     def list_alike(self, broken: BrokenLink) -> list[BrokenLink]:
-        """The links at which the requests of clients end in the same way, which have one finding. Includes `broken`."""
+        """Return the links, including `broken`, at which client requests fail in the same way.
+
+        They share one finding.
+        """
         if broken.link != "requests":
             return [broken]
         end = (broken.link, broken.step, broken.is_doubt, broken.is_refusal)
@@ -165,24 +186,24 @@ class Health:
 
 
 def rank_verdict(verdict: Verdict) -> int:
-    """No is the lowest, and yes the highest."""
+    """Return a sort key that orders "no" before "unknown" before "yes"."""
     return ("no", "unknown", "yes").index(verdict.answer)
 
 
 def name_nodes(states: Sequence[NodeState]) -> str:
-    """``peer0 of maker and peer1 of maker``. Many nodes are counted."""
+    """Join node names, as in ``maker/peer0 and maker/peer1``. After the first three, the rest are only counted."""
     return join_names([str(state.node) for state in states], most=3)
 
 
 def describe_failures(states: Sequence[NodeState]) -> str:
-    """A clause about nodes that are down. It names those that hang, or else all."""
+    """Return a clause about nodes that are down. If some of them are hung, only those are mentioned."""
     hung = [state for state in states if state.silent_programs]
     if len(states) == 1 and states[0].is_only_unready:
-        return f"{states[0].node} runs, but fails its readiness probe"
+        return f"{states[0].node} is running but failing its readiness probe"
     if not hung:
         return f"{name_nodes(states)} {'is' if len(states) == 1 else 'are'} not ready"
     names = [
-        str(state.node) if state.node.role in state.silent_programs else f"{state.silent_programs[0]} of {state.node}"
+        str(state.node) if state.node.role in state.silent_programs else f"{state.node}'s {state.silent_programs[0]}"
         for state in hung
     ]
-    return f"{join_names(names, most=3)} {'does' if len(hung) == 1 else 'do'} not answer"
+    return f"{join_names(names, most=3)} {'is' if len(hung) == 1 else 'are'} not responding"

@@ -1,9 +1,9 @@
-"""Which clusters of a ledger cannot reach each other, from what its nodes count and from the blocks that they lack.
+"""Detect which of a ledger's clusters cannot reach each other, from the nodes' peer counts and missing blocks.
 
-Metrics say how many peers a node has, not which. So a cluster counts as cut off only if none of its nodes sees more nodes
-than the cluster has, although others run elsewhere. Gossip uses a connection in both directions, whoever has opened it. A cut
-in one direction therefore shows in the requests that peers pass on, or as peers that stay behind. A node that has just started
-proves nothing.
+Metrics show how many peers a node has, but not which ones. A cluster therefore counts as cut off only if nodes are
+running elsewhere and none of its own nodes sees more nodes than the cluster contains. Gossip uses a connection in both
+directions regardless of which side opened it, so a one-way cut only shows up in the requests that peers relay, or as
+peers that fall behind. Nodes that have just started are not used as evidence.
 """
 
 from __future__ import annotations
@@ -23,35 +23,38 @@ from bevel_tui.records.text.enumerations import join_names
 
 
 class NodeReport(NamedTuple):
-    """A node, and what it says about one channel."""
+    """A node and its metrics for one channel."""
 
     source: NodeState
     figures: LedgerFigures
 
     @property
     def is_settled(self) -> bool:
-        """Whether the node had time to find the others before it was asked."""
+        """Whether the node had enough time to discover its peers before it was queried."""
         return self.source.settled <= self.figures.asked
 
 
 def list_reports(states: Sequence[NodeState], channel: str) -> list[NodeReport]:
-    """The nodes that report on a channel."""
+    """Return a report for each node that has metrics for a channel."""
     return [NodeReport(state, figures) for state in states if (figures := state.find_figures(channel))]
 
 
 def list_peer_reports(states: Sequence[NodeState], channel: str) -> list[NodeReport]:
-    """The nodes that count their peers. Voters with a leader only count each other, and are left out."""
+    """Return the reports that include a peer count.
+
+    Voters in a leader-based consensus are omitted, because they only count each other.
+    """
     reports = list_reports(states, channel)
     return [report for report in reports if report.figures.has_leader is None and report.figures.peers is not None]
 
 
 def count_seen(reports: Sequence[NodeReport]) -> int:
-    """The most nodes that one of these sees, itself included."""
+    """Return the largest number of nodes that any of the reporting nodes sees, including itself."""
     return max(((report.figures.peers or 0) + 1 for report in reports), default=0)
 
 
 def group_by_cluster(reports: Iterable[NodeReport]) -> dict[str, list[NodeReport]]:
-    """The reports by the cluster of their node."""
+    """Group reports by their node's cluster."""
     groups: dict[str, list[NodeReport]] = {}
     for report in reports:
         groups.setdefault(report.source.cluster, []).append(report)
@@ -59,7 +62,7 @@ def group_by_cluster(reports: Iterable[NodeReport]) -> dict[str, list[NodeReport
 
 
 def list_missed(group: Sequence[NodeReport], outsiders: Sequence[NodeState]) -> list[NodeState]:
-    """The `outsiders` that a group should see, if it sees only itself. Otherwise none."""
+    """If the nodes in `group` see only each other, return the `outsiders` that they should also see."""
     if not any(report.is_settled for report in group) or count_seen(group) > len(group):
         return []
     asked = min(report.figures.asked for report in group)
@@ -67,7 +70,7 @@ def list_missed(group: Sequence[NodeReport], outsiders: Sequence[NodeState]) -> 
 
 
 def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
-    """The nodes at which transactions wait while connections between the nodes are missing, although all nodes run."""
+    """Return the nodes with pending transactions if all nodes are running but some are not connected to each other."""
     reports = list_peer_reports(states, "")
     if len(reports) < len(states) or not all(report.is_settled for report in reports):
         return []
@@ -77,9 +80,10 @@ def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
 
 
 def add_splits(health: Health, shape: LedgerShape, unreached: frozenset[Partners]) -> Health:
-    """Add the clusters and the organizations that cannot connect.
+    """Return `health` with the clusters and organizations that cannot connect to each other filled in.
 
-    A link that is broken for this machine, too, is nearer to the ledger, and explains why its organization is `unreached`.
+    An organization in `unreached` is skipped if this machine cannot reach it either, because that broken link is closer
+    to the ledger and already explains the failure.
     """
     states = health.nodes
     links = health.broken_links
@@ -87,7 +91,10 @@ def add_splits(health: Health, shape: LedgerShape, unreached: frozenset[Partners
     cuts = _find_unreached_clusters(states, unexplained)
     for service in shape.services:
         if service.kind == "consensus":
-            pairs = (*_find_among_peers(shape, states, service.channel), *_find_among_voters(states, service))
+            pairs = (
+                *_find_cuts_between_peers(shape, states, service.channel),
+                *_find_cuts_between_voters(states, service),
+            )
             cuts.update((source, target) for pair in pairs for source, target in permutations(pair, 2))
             cuts.update(_find_one_way_cuts(states, links, service.channel))
     return replace(health, cuts=frozenset(cuts), unreached=unexplained)
@@ -98,9 +105,10 @@ def _list_obstructed(links: Sequence[BrokenLink]) -> set[str]:
 
 
 def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], links: Sequence[BrokenLink]) -> frozenset[Partners]:
-    """The organizations of which no node gets an answer from another.
+    """Return the (from, to) pairs of organizations for which no relayed request got a response.
 
-    A partner's node that is down or has just started explains that, unless checks have found the way to it obstructed.
+    Failures are ignored if the partner's node is down, or if it has just started and no check found the path to it
+    blocked.
     """
     obstructed = _list_obstructed(links)
     excused = {
@@ -110,14 +118,17 @@ def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], links: Seque
     }
     outcomes: dict[Partners, set[str]] = {}
     for state in states:
-        for answer in _list_telling_answers(snapshot, state):
+        for answer in _list_conclusive_responses(snapshot, state):
             if (answer.partner, state.node.role) not in excused:
                 outcomes.setdefault((answer.organization, answer.partner), set()).add(answer.state)
     return frozenset(partners for partners in outcomes if outcomes[partners] == {"silent"})
 
 
-def _list_telling_answers(snapshot: Snapshot, state: NodeState) -> Sequence[ProgramAnswer]:
-    """A node that has just started may not be connected yet. But no start explains a failed lookup or handshake."""
+def _list_conclusive_responses(snapshot: Snapshot, state: NodeState) -> Sequence[ProgramAnswer]:
+    """Return the results of a node's relayed requests that count as evidence.
+
+    A node that has just started may not be connected yet, so only its successes and its DNS or TLS failures count.
+    """
     if state.state != "ready":
         return ()
     if state.settled <= snapshot.taken:
@@ -126,7 +137,7 @@ def _list_telling_answers(snapshot: Snapshot, state: NodeState) -> Sequence[Prog
 
 
 def _find_unreached_clusters(states: Sequence[NodeState], unreached: frozenset[Partners]) -> set[Direction]:
-    """The directions between clusters in which a request was lost, and none has arrived."""
+    """Return the directions between clusters in which a request was lost and none got through."""
     clusters = {state.node.organization: state.cluster for state in states}
     lost = {(clusters[source], clusters[target]) for source, target in unreached if target in clusters}
     arrived = {(s.cluster, clusters.get(one.partner)) for s in states for one in s.relayed if one.state == "answers"}
@@ -134,15 +145,18 @@ def _find_unreached_clusters(states: Sequence[NodeState], unreached: frozenset[P
 
 
 def describe_split(health: Health) -> str:
-    """A clause about a network that `is_split`. Validators only count their peers, which does not show why one is missing."""
+    """Return a clause that describes the partition of a network for which `is_split` is true.
+
+    For validators, the clause only states that they are not connected, because a peer count does not show why.
+    """
     clusters = sorted({cluster for cut in health.cuts for cluster in cut})
     if len(clusters) == 2 and any(state.node.role == "validator" for state in health.nodes):
-        return f"the nodes in {join_names(clusters)} are not connected"
+        return f"the nodes in {join_names(clusters)} are not connected to each other"
     return describe_cuts(health.cuts) if health.cuts else describe_unreached(health.unreached)
 
 
 def describe_unreached(unreached: Iterable[Partners]) -> str:
-    """``the peers of carrier cannot reach those of maker``."""
+    """Return a clause such as ``the peers of carrier cannot reach those of maker``."""
     sources, targets = (sorted(set(names)) for names in zip(*unreached, strict=True))
     if sources == targets:
         return f"the peers of {join_names(sources, most=3)} cannot reach each other"
@@ -150,7 +164,7 @@ def describe_unreached(unreached: Iterable[Partners]) -> str:
 
 
 def describe_cuts(cuts: Iterable[Direction]) -> str:
-    """``clusters east and west cannot reach each other``, or ``cluster west cannot reach east``."""
+    """Return a clause such as ``clusters east and west cannot reach each other`` or ``cluster west cannot reach east``."""
     cuts = set(cuts)
     pairs = [{source, target} for source, target in cuts if source < target and (target, source) in cuts]
     if not pairs:
@@ -165,7 +179,11 @@ def describe_cuts(cuts: Iterable[Direction]) -> str:
 
 
 def _find_one_way_cuts(states: Sequence[NodeState], links: Sequence[BrokenLink], channel: str) -> Iterator[Direction]:
-    """A peer fetches its blocks from the orderers. If all peers of a cluster without orderers are stuck, it reaches none."""
+    """Yield the directions in which a cluster's peers cannot reach the orderers.
+
+    Peers fetch their blocks from the orderers, so if all peers in a cluster without orderers are stuck, they cannot
+    reach any.
+    """
     reports = list_reports(states, channel)
     ordering = {report.source.cluster for report in reports if report.figures.has_leader}
     stuck = {broken.state.node for broken in links if broken.link == "blocks"}
@@ -178,12 +196,12 @@ def _collect_nodes(reports: Iterable[NodeReport]) -> set[LedgerNode]:
     return {report.source.node for report in reports}
 
 
-def _find_among_peers(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> Iterator[Direction]:
+def _find_cuts_between_peers(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> Iterator[Direction]:
     reports = list_peer_reports(states, channel)
     others = _list_members(shape, states, channel)
     period = shape.metrics.block_period if shape.metrics else 0.0
     for cluster, local in group_by_cluster(reports).items():
-        # a node need not be connected to all others, so fresh blocks count more than few peers
+        # a node does not have to be connected to all others, so recent blocks outweigh a low peer count
         if period and any((report.figures.block_age or 0.0) <= 2 * period + LATENESS / 2 for report in local):
             continue
         for missed in list_missed(local, [other for other in others if other.cluster != cluster]):
@@ -191,7 +209,11 @@ def _find_among_peers(shape: LedgerShape, states: Sequence[NodeState], channel: 
 
 
 def _list_members(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> list[NodeState]:
-    """The nodes that a peer should see. Without a contract, the other operators may not have joined a channel yet."""
+    """Return the nodes that a peer on a channel should see.
+
+    Other operators' peers only count if they endorse a contract, because otherwise they may not have joined the channel
+    yet.
+    """
     if not channel:
         return [state for state in states if state.state == "unseen" or state.figures]
     contracts = (service for service in shape.services if service.contract and service.channel == channel)
@@ -200,8 +222,8 @@ def _list_members(shape: LedgerShape, states: Sequence[NodeState], channel: str)
     return [*(report.source for report in list_peer_reports(states, channel)), *unseen]
 
 
-def _find_among_voters(states: Sequence[NodeState], consensus: Service) -> Iterator[Direction]:
-    """A cluster whose voters have no leader, although the voters of all clusters together are enough."""
+def _find_cuts_between_voters(states: Sequence[NodeState], consensus: Service) -> Iterator[Direction]:
+    """Yield the cuts that leave a cluster's voters without a leader, even though all clusters together have a quorum."""
     voters = [report for report in list_reports(states, consensus.channel) if report.figures.has_leader is not None]
     if not all(report.is_settled for report in voters) or not consensus.quorum.is_met(_collect_nodes(voters)):
         return
@@ -213,12 +235,12 @@ def _find_among_voters(states: Sequence[NodeState], consensus: Service) -> Itera
 
 
 def _pair_leaderless_clusters(voters: Sequence[NodeReport], consensus: Service) -> Iterable[Direction]:
-    """Each cluster without a leader, with each cluster whose voters it needs."""
+    """Pair each cluster that has no leader with each cluster whose voters it needs."""
     by_cluster = group_by_cluster(voters)
     led = {report.source.cluster for report in voters if report.figures.has_leader}
     if led:
-        misses_voters = 1 < count_seen(voters) < len(voters)  # the followers of a new leader learn of it seconds later
+        misses_voters = 1 < count_seen(voters) < len(voters)  # followers take a few seconds to learn of a new leader
         return product(by_cluster.keys() - led, led) if misses_voters else ()
     if any(consensus.quorum.is_met(_collect_nodes(local)) for local in by_cluster.values()):
-        return ()  # these would need no other cluster
+        return ()  # one cluster has a quorum on its own
     return product(by_cluster, by_cluster)

@@ -1,4 +1,4 @@
-"""The path from a client to each node, and its broken link that is nearest to the ledger."""
+"""Examine the path from a client to each node, and find the broken link that is closest to the ledger."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
-#: the link that each check tests, the nearest to the ledger first. A request can fail anywhere behind the load balancer
+#: The link that each check tests, closest to the ledger first. A TLS or protocol check is attributed to the gateway,
+#: although it can fail anywhere behind the load balancer.
 _LINKS: dict[str, Link] = {
     "route-backend": "Service",
     "route-object": "route",
@@ -20,12 +21,24 @@ _LINKS: dict[str, Link] = {
     **dict.fromkeys(("lb-address", "port-on-service", "tcp-connect"), "load balancer"),
     **dict.fromkeys(("dns-address", "dns-resolves", "dns-zone"), "name"),
 }
-#: links that may only be broken for this machine, for example outside a private network
+#: how the Ledger line describes the failure of each check in `_LINKS`
+_FAILURES = {
+    "route-backend": "the Service for {node} is not working",
+    "route-object": "the route to {node} is not working",
+    **dict.fromkeys(("tls-handshake", "protocol"), "{node} is unreachable through its gateway"),
+    **dict.fromkeys(
+        ("lb-address", "port-on-service", "tcp-connect"), "{node} is unreachable through its load balancer"
+    ),
+    "dns-address": "the hostname of {node} points to the wrong address",
+    "dns-resolves": "the hostname of {node} does not resolve",
+    "dns-zone": "the DNS zone for {node} is not working",
+}
+#: links that may be broken only from this machine, for example if it is outside a private network
 LOCAL_LINKS = frozenset[Link]({"name", "load balancer"})
 
 
 class PathJudge:
-    """Judges the paths in one network, from a `health` that has its nodes and channels."""
+    """Finds the broken links in one network. `health` must already contain the nodes and channels."""
 
     def __init__(self, snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> None:
         self._snapshot = snapshot
@@ -35,11 +48,11 @@ class PathJudge:
         self._channels = health.channels
         failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
         self._failures = sorted(failures, key=lambda check: list(_LINKS).index(check.id))
-        patience = shape.metrics.choose_patience(shape.network.probe.timeout) if shape.metrics else 0.0
-        self._requests = RequestJudge(snapshot, health.nodes, patience)
+        request_timeout = shape.metrics.choose_patience(shape.network.probe.timeout) if shape.metrics else 0.0
+        self._requests = RequestJudge(snapshot, health.nodes, request_timeout)
 
     def find_broken_links(self) -> Iterator[BrokenLink]:
-        """At most one link for each node."""
+        """Yield the broken links, at most one per node."""
         for state in self._states:
             if state.silent_programs or state.state == "down":
                 yield BrokenLink("program" if state.silent_programs else "pod", state, describe_failures([state]))
@@ -57,30 +70,36 @@ class PathJudge:
         return None
 
     def _find_unlisted_key(self, state: NodeState) -> BrokenLink | None:
-        """While blocks come, a validator may only be waiting for its admission."""
+        """Detect a validator whose key is not in the validator set, but only if the chain has halted.
+
+        While blocks are being produced, the validator may just be waiting to be admitted.
+        """
         is_halted = any(one.is_unlisted and self._shape.is_overdue(one.block_age) for one in state.figures)
         if state.node.role != "validator" or not is_halted:
             return None
-        return BrokenLink("vote", state, f"{state.node} runs with a key that is not a validator's")
+        return BrokenLink("vote", state, f"{state.node} is using a key that is not in the validator set")
 
     def _find_missing_channels(self, state: NodeState) -> BrokenLink | None:
         metrics = self._shape.metrics
         if metrics is None or state.node.role not in metrics.roles or not _has_metrics(state, self._states):
             return None
         missing = tuple(name for name in metrics.list_channels(state.node) if not state.find_figures(name))
-        if not missing or _has_open_steps(self._snapshot, self._network):
+        if not missing or _has_pending_releases(self._snapshot, self._network):
             return None
         return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing, most=3)}", missing)
 
     def _find_left_channel(self, state: NodeState) -> BrokenLink | None:
-        """An election also lets voters contradict each other for a moment, so only the errors of clients prove it."""
+        """Detect an orderer that has left a channel, based on other orderers contradicting its metrics.
+
+        Orderers also disagree briefly during an election, so the fault is only confirmed if clients are getting errors.
+        """
         for figures in state.figures:
             leaderless = self._channels[figures.channel].list_contradictors(figures)
             witnesses = [one for one in self._states if one.find_figures(figures.channel) in leaderless]
             if witnesses and all(witness.settled <= figures.asked for witness in witnesses):
                 reason = f"{state.node} has stopped serving channel {figures.channel}"
                 error = (
-                    f"it still counts {figures.active_voters} active orderers, but {witnesses[0].node} hears no leader"
+                    f"it still reports {figures.active_voters} active orderers, but {witnesses[0].node} has no leader"
                 )
                 is_doubt = "ordering" not in self._requests.stalled_steps
                 return BrokenLink("channel", state, reason, (figures.channel,), error=error, is_doubt=is_doubt)
@@ -91,14 +110,17 @@ class PathJudge:
         for figures in state.figures:
             lag = self._channels[figures.channel].find_lag(figures)
             if lag and (lag.is_stuck or self._has_halted(state)) and state.settled <= figures.asked:
-                return BrokenLink("blocks", state, _describe_standstill(self._snapshot, state, lag.blocks))
+                return BrokenLink("blocks", state, _describe_stuck_node(self._snapshot, state, lag.blocks))
             if lag and figures.peers and tolerated is not None and lag.blocks > tolerated:
-                reason = f"{state.node} is downloading the chain, and lacks {lag.blocks} blocks"
+                reason = f"{state.node} is still syncing and is {lag.blocks} blocks behind"
                 return BrokenLink("download", state, reason)
         return None
 
     def _has_halted(self, state: NodeState) -> bool:
-        """Whether a check has waited in vain for the node's next block. One that downloads the chain gets blocks all the time."""
+        """Return whether a check timed out waiting for the node's next block.
+
+        This tells a stuck node from a syncing one, which receives blocks continuously.
+        """
         halted = (check for check in self._snapshot.checks if (check.code, check.status) == ("ledger-halted", "failed"))
         return any(split_target(check.target)[0] in state.hosts for check in halted)
 
@@ -107,28 +129,29 @@ class PathJudge:
             if not _is_test_of(check, endpoint):
                 continue
             link = _LINKS[check.id]
-            error = check.summary.rstrip(".")
-            reason = f"the {link} of {state.node} fails ({error})"
+            failure = _FAILURES[check.id].format(node=state.node)
+            reason = f"{failure} ({check.summary.rstrip('.')})"
             if check.code == "protocol-backend" and state.has_answered:
-                # the gateway has answered, and so has the program
+                # both the gateway and the node responded, so the fault lies between them
                 link = "Service"
                 reason = f"{state.node} {UNREACHED_POD}"
-            elif link == "gateway":
-                reason = f"{state.node} cannot be reached through its gateway ({error})"
             return BrokenLink(link, state, reason, host=endpoint.host, check=check)
         return None
 
 
 def _has_metrics(state: NodeState, states: Sequence[NodeState]) -> bool:
-    """Nodes of bevel-tui 0.1 have no metrics. Earlier snapshots do not say that, so there the other nodes must have some."""
+    """Return whether a node exposes metrics, which nodes deployed by bevel-tui 0.1 do not.
+
+    Older snapshots do not record this, so for them it is assumed if any node has metrics.
+    """
     for answer in state.answers:
         if (answer.program, answer.state) == (state.node.role, "answers"):
             return any(other.figures for other in states) if answer.has_metrics is None else answer.has_metrics
     return False
 
 
-def _has_open_steps(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Whether Helm has not installed all releases yet, so that a join may still come."""
+def _has_pending_releases(snapshot: Snapshot, network: NetworkFacts) -> bool:
+    """Return whether some releases are not installed yet, in which case a node may still join its channels."""
     installed = {(one.cluster, r.namespace, r.name) for one in snapshot.clusters for r in one.releases}
     planned = {(s.cluster, s.namespace, s.release) for s in network.steps if s.release and s.organization and s.managed}
     seen = {cluster for cluster, _, _ in planned & installed}
@@ -139,23 +162,23 @@ def _find_missing_vote(state: NodeState) -> BrokenLink | None:
     followed = tuple(figures.channel for figures in state.figures if figures.has_leader is None)
     if state.node.role != "orderer" or not followed:
         return None
-    return BrokenLink("vote", state, f"{state.node} does not vote in channel {join_names(followed, most=3)}", followed)
+    return BrokenLink("vote", state, f"{state.node} is not voting in channel {join_names(followed, most=3)}", followed)
 
 
-def _describe_standstill(snapshot: Snapshot, state: NodeState, missing_blocks: int) -> str:
+def _describe_stuck_node(snapshot: Snapshot, state: NodeState, missing_blocks: int) -> str:
     for check in list_other_ledgers(snapshot):
-        if check.cluster == state.cluster:  # the blocks of two ledgers cannot be compared
+        if check.cluster == state.cluster:  # block heights of different ledgers are not comparable
             return f"{state.node} cannot follow the chain ({check.summary})"
-    return f"{state.node} stays {missing_blocks} {'block' if missing_blocks == 1 else 'blocks'} behind"
+    return f"{state.node} is stuck {missing_blocks} {'block' if missing_blocks == 1 else 'blocks'} behind"
 
 
 def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:
-    """The checks that have found a node with another genesis block or chain id."""
+    """Return the checks that found a node with a different genesis block or chain ID."""
     return [check for check in snapshot.checks if check.code in {"ledger-other-genesis", "ledger-other-chain"}]
 
 
 def list_client_endpoints(shape: LedgerShape, state: NodeState) -> list[PlannedEndpoint]:
-    """The endpoints of a node that carry transactions. Empty if its platform does not name them."""
+    """Return a node's endpoints that accept transactions, or an empty list if its platform does not identify them."""
     return [one for one in state.endpoints if shape.metrics and one.id.endswith(f"/{shape.metrics.client_endpoint}")]
 
 

@@ -1,7 +1,8 @@
-"""The last links of the path: whether a ledger has its quorum, and whether an organization reaches enough endorsers.
+"""Evaluate the last links of the path: whether a ledger has a quorum, and whether each organization can reach enough
+endorsers.
 
-Each quorum is counted twice: with the nodes that surely work, and with all that may work. If the first count is enough, the
-answer is yes. If not even the second is, it is no. Everything between is unknown.
+Each quorum is counted twice: once with the nodes that are known to work, and once with all nodes that might work. The
+answer is "yes" if the first count is enough, "no" if even the second is not, and "unknown" otherwise.
 """
 
 from __future__ import annotations
@@ -37,13 +38,13 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 YES = Verdict("yes")
-#: how far the pools of connected nodes may differ, because transactions are on their way: a factor, and a number on top of it
+#: how much the pool sizes of connected nodes may differ because of transactions in flight: a factor plus a margin
 _POOL_RATIO = 1.25
 _POOL_MARGIN = 5
 
 
 class ServiceJudge:
-    """Judges the services of one network, from a `health` that has its nodes, channels, links and cuts."""
+    """Evaluates the services of one network. `health` must already contain the nodes, channels, links and cuts."""
 
     def __init__(self, snapshot: Snapshot, shape: LedgerShape, health: Health, unreached: frozenset[Partners]) -> None:
         self._snapshot = snapshot
@@ -61,12 +62,15 @@ class ServiceJudge:
         self._consensus = {service.channel: service for service in shape.services if service.kind == "consensus"}
 
     def _has_stuck_pool(self, state: NodeState) -> bool:
-        """Empty blocks pass a link that loses large packets."""
+        """Return whether transactions have been waiting too long in a node's pool.
+
+        New blocks do not rule this out, because empty blocks still get through a link that drops large packets.
+        """
         limit = self._shape.metrics.longest_wait if self._shape.metrics else None
         return limit is not None and any(figures.waited >= limit for figures in state.figures)
 
     def list_services(self) -> list[Service]:
-        """The services that a transaction needs. A contract whose servers are not installed does not exist yet."""
+        """Return the services that transactions depend on, skipping contracts whose servers are not installed yet."""
         services = []
         for service in self._shape.services:
             servers = {state.state for state in self.list_states(service) if state.node.role == "chaincode"}
@@ -75,58 +79,75 @@ class ServiceJudge:
         return services
 
     def list_states(self, service: Service) -> list[NodeState]:
-        """The nodes that count for a service."""
+        """Return the states of the nodes that count towards a service's quorum."""
         return [self._by_node[node] for node in dict.fromkeys(service.quorum.list_nodes())]
 
     def judge_service(self, service: Service) -> Verdict:
-        """Whether the service works for any organization."""
+        """Evaluate whether a service works for at least one organization."""
         disabled = self._list_disabled(service)
-        doubted = self._list_disabled(service, is_doubt=True)
+        suspected = self._list_disabled(service, is_doubt=True)
         if not service.quorum.is_met(self._possible - disabled.keys()):
-            return YES if self._has_unready_quorum(service) else self._name_culprits(service, disabled)
-        if not service.quorum.is_met(self._possible - disabled.keys() - doubted.keys()):
-            return Verdict("unknown", next(iter(doubted.values())))
+            return YES if self._has_unready_quorum(service) else self._report_failed_nodes(service, disabled)
+        if not service.quorum.is_met(self._possible - disabled.keys() - suspected.keys()):
+            return Verdict("unknown", next(iter(suspected.values())))
         if service.kind == "consensus":
-            return self._judge_consensus(service)
+            return self._evaluate_consensus(service)
         senders = {state.node.organization: state.cluster for state in self._list_peers(service)}
         verdicts = [self.judge_sender(service, *sender) for sender in senders.items()]
-        without_peers = Verdict("unknown", f"channel {service.channel} has no peer")
+        without_peers = Verdict("unknown", f"channel {service.channel} has no peers")
         return max(verdicts, key=rank_verdict, default=without_peers)
 
     def _has_unready_quorum(self, service: Service) -> bool:
-        """Whether voters that are not ready still take part in a consensus. Readiness is only a hint, and blocks are a proof."""
+        """Return whether consensus is still working with the help of voters that are not ready.
+
+        Readiness is only a hint, whereas new blocks are proof.
+        """
         unready = {state.node for state in self._states if state.is_only_unready}
         voters = (self._possible | unready) - self._list_disabled(service).keys()
         return service.kind == "consensus" and service.quorum.is_met(voters) and self._is_ordering(service)
 
-    def _list_witnesses(self, service: Service) -> list[NodeReport]:
-        """Every node of a chain with steady blocks can tell whether they come. Elsewhere, only the voters know their leader."""
+    def _list_consensus_reports(self, service: Service) -> list[NodeReport]:
+        """Return the reports that can show whether a consensus service is working.
+
+        On a chain with a fixed block period, any node can tell. Otherwise, only the voters know whether they have a
+        leader.
+        """
         has_steady_blocks = self._shape.metrics is not None and self._shape.metrics.block_period
         return list_reports(self._states if has_steady_blocks else self.list_states(service), service.channel)
 
     def _find_block_age(self, reports: Sequence[NodeReport]) -> float | None:
-        """A block's time is that of a cluster. If the clock of this machine is ahead, the block is younger than it seems."""
+        """Return the age of the latest block in seconds, or None if it is unknown.
+
+        Block timestamps come from a cluster's clock, so the age is corrected if this machine's clock is ahead.
+        """
         leads = {cluster.cluster: min(cluster.access.skew or 0.0, 0.0) for cluster in self._snapshot.clusters}
         ages = [one.block_age + leads.get(state.cluster, 0.0) for state, one in reports if one.block_age is not None]
         return min(ages, default=None)
 
     def _is_ordering(self, service: Service) -> bool:
-        """Whether the voters have a leader, or the chain has a recent block."""
+        """Return whether the voters have a leader or the chain has a recent block."""
         channel = self._channels.get(service.channel)
-        age = self._find_block_age(self._list_witnesses(service))
+        age = self._find_block_age(self._list_consensus_reports(service))
         return (channel is not None and channel.has_leader) or (age is not None and not self._shape.is_overdue(age))
 
-    def _name_culprits(self, service: Service, disabled: Mapping[LedgerNode, str]) -> Verdict:
+    def _report_failed_nodes(self, service: Service, disabled: Mapping[LedgerNode, str]) -> Verdict:
         down = [state for state in self.list_states(service) if state.state == "down"]
-        lack = "endorsers" if service.kind == "endorsement" else "its quorum"
-        cause = next(iter(disabled.values()), "voters that it still lists were removed")
         if down:
             cause = describe_failures(down)
+        else:
+            cause = next(iter(disabled.values()), "nodes that are still listed as voters were removed")
+        if service.kind == "endorsement":
+            reason = f"{cause}, so {_describe_endorser_shortage(service)}"
+        else:
+            reason = f"{cause}, so {service.name} has no quorum"
         culprits = (*down, *(self._by_node[node] for node in disabled))
-        return Verdict("no", f"{cause}, so {service.name} lacks {lack}", culprits)
+        return Verdict("no", reason, culprits)
 
     def judge_sender(self, service: Service, organization: str, cluster: str) -> Verdict:
-        """Whether a service that works also does so for one organization. Yes if the organization does not use it."""
+        """Evaluate whether one organization can use a working service.
+
+        The answer is "yes" if it does not need the service.
+        """
         if not self._is_used_by(service, organization):
             return YES
         reachable = self._list_reachable(cluster) - self._list_disabled(service).keys()
@@ -134,54 +155,72 @@ class ServiceJudge:
         consensus = service if service.kind == "consensus" else self._consensus.get(service.channel, service)
         if own_cuts and not (service.quorum.is_met(reachable) and consensus.quorum.is_met(reachable)):
             return Verdict("no", describe_cuts(own_cuts))
-        return YES if service.kind == "consensus" else self._judge_partners(service, organization, cluster, reachable)
+        return (
+            YES if service.kind == "consensus" else self._evaluate_partners(service, organization, cluster, reachable)
+        )
 
     def _is_used_by(self, service: Service, organization: str) -> bool:
-        """The consensus of a channel is judged with its contracts, because clients reach it through their peers."""
+        """Return whether an organization uses a service directly.
+
+        Clients reach a channel's consensus through their peers, so it is evaluated with the channel's contracts
+        instead.
+        """
         if service.kind == "consensus":
             return not service.channel
         return any(peer.node.organization == organization for peer in self._list_peers(service))
 
-    def _judge_partners(self, service: Service, organization: str, cluster: str, reachable: set[LedgerNode]) -> Verdict:
+    def _evaluate_partners(
+        self, service: Service, organization: str, cluster: str, reachable: set[LedgerNode]
+    ) -> Verdict:
         unreached = [partners for partners in self._unreached if partners[0] == organization]
         reachable = {node for node in reachable if (organization, node.organization) not in unreached}
         if unreached and not service.quorum.is_met(reachable):
             return Verdict("no", describe_unreached(unreached))
-        return self._judge_gossip(service, organization, cluster, reachable)
+        return self._evaluate_gossip(service, organization, cluster, reachable)
 
-    def _judge_gossip(self, service: Service, organization: str, cluster: str, reachable: set[LedgerNode]) -> Verdict:
-        """Whether the peers of an organization know enough of the `reachable` endorsers. They only ask those that they know."""
+    def _evaluate_gossip(
+        self, service: Service, organization: str, cluster: str, reachable: set[LedgerNode]
+    ) -> Verdict:
+        """Evaluate whether an organization's peers have discovered enough of the `reachable` endorsers.
+
+        Peers only send requests to endorsers that they know about.
+        """
         peers = [state.node for state in self._list_peers(service)]
         reports = list_peer_reports(self._states, service.channel)
         own = [report for report in reports if report.source.node.organization == organization]
         if list_missed(own, [report.source for report in reports if report not in own]):
             reachable = {node for node in reachable if node.organization == organization}
             if not service.quorum.is_met(reachable):
-                return Verdict("no", f"{service.name} lacks endorsers: its peers do not see each other")
-        sure = self._list_sure(own, reports, self._list_reachable(cluster).intersection(peers))
-        if own and service.quorum.is_met(reachable & sure):
-            doubt = self._find_doubt(service, cluster, sees_all_peers=count_seen(own) >= len(peers))
-            return Verdict("unknown", doubt) if doubt else YES
+                return Verdict("no", f"the peers cannot see each other, so {_describe_endorser_shortage(service)}")
+        confirmed = self._list_confirmed_endorsers(own, reports, self._list_reachable(cluster).intersection(peers))
+        if own and service.quorum.is_met(reachable & confirmed):
+            uncertainty = self._describe_uncertainty(service, cluster, sees_all_peers=count_seen(own) >= len(peers))
+            return Verdict("unknown", uncertainty) if uncertainty else YES
         known = {report.source.node for report in reports} | (self._ready - set(peers))
-        return self._doubt(service, known, f"not all peers of channel {service.channel} see each other")
+        return self._report_unknown(service, known, f"some peers on channel {service.channel} cannot see each other")
 
     def has_connected_quorum(self, service: Service) -> bool:
-        """Whether a quorum of voters answers, sees each other and has the same blocks. Ask this about a chain that has stopped."""
+        """Return whether a quorum of voters is responding, connected and at the same height.
+
+        Call this only for a chain that has stopped.
+        """
         voters = [report for report in list_reports(self.list_states(service), "") if report.source.is_working]
         needed = service.quorum.needed + len(service.strangers)
         if not self._shape.has_round_timers or self._cuts or list_other_ledgers(self._snapshot):
             return False
         heights = [report.figures.height for report in voters if report.is_settled and count_seen([report]) >= needed]
-        # a chain without any block has never had a quorum
+        # a chain without any blocks has never had a quorum
         return len(heights) >= needed and len(set(heights)) == 1 and all(heights)
 
     def has_regained_quorum(self, service: Service) -> bool:
-        """Whether too few voters were ready for a while after the last block. Ask this if `has_connected_quorum`.
+        """Return whether the quorum was lost for a while after the last block. Call this only if
+        `has_connected_quorum`.
 
-        Those that stayed have doubled their timeouts since. Voters that all started together are in the same round.
+        The voters that stayed up will have kept doubling their round timeouts in the meantime, whereas voters that all
+        started together are in the same round.
         """
         starts = sorted(state.ready_since for state in self.list_states(service) if state.is_working)
-        readings = (report.figures for report in self._list_witnesses(service))
+        readings = (report.figures for report in self._list_consensus_reports(service))
         block_times = [one.asked - one.block_age for one in readings if one.block_age is not None]
         if not block_times or len(starts) < service.quorum.needed:
             return False
@@ -189,9 +228,10 @@ class ServiceJudge:
         return starts[max(service.quorum.needed, 1) - 1] - lost_at > LATENESS
 
     def list_unshared_pools(self) -> tuple[NodeState, ...]:
-        """The nodes whose pools have far more transactions than those of another cluster, although they are connected.
+        """Return the connected nodes that have far more pending transactions than the nodes of another cluster.
 
-        Ask this about a chain that has stopped. Its nodes still pass their transactions on, unless the link loses their messages.
+        Call this only for a chain that has stopped. Its nodes still share their transactions, unless a link is dropping
+        their messages.
         """
         reports = [report for report in list_peer_reports(self._states, "") if report.figures.waiting is not None]
         if not all(report.is_settled and report.figures.peers for report in reports):
@@ -201,14 +241,17 @@ class ServiceJudge:
         return tuple(report.source for report in reports if (report.figures.waiting or 0) > usual)
 
     def _list_peers(self, service: Service) -> list[NodeState]:
-        """The peers of a contract's channel that may work."""
+        """Return the peers on a contract's channel that might be working."""
         peers = {report.source.node: report.source for report in list_peer_reports(self._states, service.channel)}
         possible = self._possible - self._list_disabled(service).keys()
         peers |= {s.node: s for s in self.list_states(service) if s.node.role == "peer" and s.node in possible}
         return list(peers.values())
 
     def _list_disabled(self, service: Service, *, is_doubt: bool = False) -> dict[LedgerNode, str]:
-        """The running nodes that do not count for a service, or perhaps do not, each with the reason."""
+        """Return the running nodes that do not count towards a service, each with the reason.
+
+        With `is_doubt`, return the nodes with a suspected fault instead of those with a confirmed one.
+        """
         nodes = set(service.quorum.list_nodes())
         return {
             link.state.node: link.reason
@@ -218,115 +261,139 @@ class ServiceJudge:
         }
 
     def _list_reachable(self, cluster: str) -> set[LedgerNode]:
-        """The nodes that may work, and to which the pods of a cluster can connect."""
+        """Return the nodes that might be working and that a cluster's pods can connect to."""
         return {node for node in self._possible if (cluster, self._by_node[node].cluster) not in self._cuts}
 
-    def _doubt(self, service: Service, known: Container[LedgerNode], otherwise: str) -> Verdict:
+    def _report_unknown(self, service: Service, known: Container[LedgerNode], otherwise: str) -> Verdict:
         states = [state for state in self.list_states(service) if state.state != "down"]
         unknown = [state for state in states if state.node not in known or state.unasked]
         return Verdict("unknown", _describe_unknown(unknown, service.channel) if unknown else otherwise)
 
-    def _judge_consensus(self, service: Service) -> Verdict:
+    def _evaluate_consensus(self, service: Service) -> Verdict:
         if self._shape.metrics is None:
-            return YES if service.quorum.is_met(self._ready) else self._doubt(service, self._ready, "")
+            return YES if service.quorum.is_met(self._ready) else self._report_unknown(service, self._ready, "")
         if not any(service.quorum.is_met(self._list_reachable(voter.cluster)) for voter in self.list_states(service)):
             return Verdict("no", describe_cuts(self._cuts))
         if not self._is_ordering(service):
-            return self._judge_standstill(service)
+            return self._evaluate_stalled_consensus(service)
         return Verdict("unknown", describe_stuck_pools(self.stuck_pools)) if self.stuck_pools else YES
 
-    def _judge_standstill(self, service: Service) -> Verdict:
-        """The verdict without a leader and without a recent block. Only nodes that had time to find the others can prove it."""
-        reports = self._list_witnesses(service)
+    def _evaluate_stalled_consensus(self, service: Service) -> Verdict:
+        """Evaluate a consensus service that has neither a leader nor a recent block.
+
+        Only nodes that have had time to discover their peers can confirm an outage.
+        """
+        reports = self._list_consensus_reports(service)
         block_age = self._find_block_age(reports)
         stalled = {report.source.node for report in reports if report.is_settled}
-        strangers = self._describe_strangers(service)
-        # the time of the genesis block says nothing
+        strangers = self._describe_unknown_voters(service)
+        # the genesis block's timestamp is meaningless here
         has_witness = len(stalled) == len(reports) or any(one.is_settled and one.figures.height for one in reports)
         if block_age is not None and has_witness:
-            explanation = strangers or _explain_halt(service, reports)
-            return Verdict("no", f"its newest block is {_format_age(block_age)} old{explanation}")
+            symptom = f"the latest block is {_format_age(block_age)} old"
+            return Verdict("no", _join_clauses(symptom, strangers or _explain_halt(service, reports)))
         if block_age is None and not service.quorum.is_met(self._possible - stalled):
-            return Verdict("no", f"{service.name} has no leader{strangers}")
-        return self._doubt(service, {report.source.node for report in reports}, "its nodes have just started")
+            return Verdict("no", _join_clauses(f"{service.name} has no leader", strangers))
+        return self._report_unknown(
+            service, {report.source.node for report in reports}, "the nodes have only just started"
+        )
 
     def list_needed_strangers(self, service: Service) -> tuple[str, ...]:
-        """The voters outside the preset, unless the network's own voters could spare one of theirs.
+        """Return the voters outside the preset that the quorum may need, or none if the preset has a voter to spare.
 
-        A block lists the voters before its own vote, so the next one may need one more.
+        The spare is needed because a block lists the voters from before its own vote, so the next block may need one
+        more.
         """
         has_spare_voter = service.quorum.count_met(self._possible) > service.quorum.needed + len(service.strangers)
         return () if has_spare_voter else service.strangers
 
-    def _describe_strangers(self, service: Service) -> str:
+    def _describe_unknown_voters(self, service: Service) -> str:
         strangers = self.list_needed_strangers(service)
         if not strangers:
             return ""
         is_certain = service.quorum.count_met(self._possible) < service.quorum.needed + len(strangers)
-        verb = "needs" if is_certain else "may need"
-        return f", and its quorum {verb} voters that are not in the preset ({join_names(strangers, most=3)})"
+        names = join_names(strangers, most=3)
+        if is_certain:
+            return f"the quorum needs voters that are not in the preset ({names})"
+        return f"the quorum may need voters that are not in the preset ({names})"
 
-    def _list_sure(
+    def _list_confirmed_endorsers(
         self, own: Sequence[NodeReport], reports: Sequence[NodeReport], peers: set[LedgerNode]
     ) -> set[LedgerNode]:
-        """The servers that answer, and the peers of which an organization surely sees one for each of their organizations."""
-        missed_count = len(peers) - count_seen(own)
-        sure = {node for node in self._ready if node.role != "peer"} | {report.source.node for report in own}
-        if missed_count <= 0:
-            sure |= peers
-        sizes = Counter(report.figures.organization for report in reports)
-        sure |= {report.source.node for report in reports if sizes[report.figures.organization] > missed_count}
-        return {node for node in sure if not self._by_node[node].unasked}
+        """Return the endorsing nodes that an organization can certainly use.
 
-    def _find_doubt(self, service: Service, cluster: str, *, sees_all_peers: bool) -> str:
-        """What else could stop a transaction that peers in a cluster have endorsed. Empty if nothing."""
+        These are the responding chaincode servers, and the peers of each organization of which it is sure to see at
+        least one.
+        """
+        missed_count = len(peers) - count_seen(own)
+        confirmed = {node for node in self._ready if node.role != "peer"} | {report.source.node for report in own}
+        if missed_count <= 0:
+            confirmed |= peers
+        sizes = Counter(report.figures.organization for report in reports)
+        confirmed |= {report.source.node for report in reports if sizes[report.figures.organization] > missed_count}
+        return {node for node in confirmed if not self._by_node[node].unasked}
+
+    def _describe_uncertainty(self, service: Service, cluster: str, *, sees_all_peers: bool) -> str:
+        """Return a clause about what could still stop a transaction that a cluster's peers have endorsed, or "" if
+        nothing.
+        """
         if self._shape.metrics is not None and service.contract in self._shape.metrics.foreign_contracts:
-            return f"the server of {service.name} is not part of the network"
+            return f"the server for {service.name} is not part of the network"
         reports = list_reports(self._states, service.channel)
         leading = {report.source.cluster for report in reports if report.figures.has_leader}
-        # gossip also uses connections that the other side has opened, so a pod's own test counts more
+        # gossip also uses connections opened by the other side, so a test from a pod is better evidence
         failed = sorted(self._list_tested_clusters(cluster, "failed") & (leading - {cluster}))
         if failed:
-            return f"a pod in {cluster} has failed to reach {join_names(failed, most=3)}"
+            return f"a pod in {cluster} could not reach {join_names(failed, most=3)}"
         reached = {cluster} | self._list_tested_clusters(cluster, "ok")
         if sees_all_peers:
             reached |= {report.source.cluster for report in list_peer_reports(self._states, service.channel)}
         if not leading or leading & reached:
             return ""
-        return f"only bevel-tui check can test whether the peers in {cluster} reach the orderers in {join_names(sorted(leading), most=3)}"
+        return f"run bevel-tui check to test whether the peers in {cluster} can reach the orderers in {join_names(sorted(leading), most=3)}"
 
     def _list_tested_clusters(self, vantage: str, status: str) -> set[str]:
         wanted = ("cluster-path", vantage, status)
         return {check.cluster for check in self._snapshot.checks if (check.id, check.vantage, check.status) == wanted}
 
 
+def _describe_endorser_shortage(service: Service) -> str:
+    subject = service.name if service.contract else f"channel {service.channel}"
+    return f"{subject} has too few endorsers"
+
+
+def _join_clauses(symptom: str, explanation: str) -> str:
+    return f"{symptom}, and {explanation}" if explanation else symptom
+
+
 def _explain_halt(service: Service, reports: Sequence[NodeReport]) -> str:
     new_nodes = [report.source for report in reports if not report.is_settled]
     if new_nodes:
-        return f", and {name_nodes(new_nodes)} started less than a minute ago"
+        return f"{name_nodes(new_nodes)} started less than a minute ago"
     counted = [report for report in reports if report.figures.peers is not None]
-    return ", and its validators are not connected" if 0 < count_seen(counted) < service.quorum.needed else ""
+    return "the validators are not connected to each other" if 0 < count_seen(counted) < service.quorum.needed else ""
 
 
 def _describe_unknown(states: Sequence[NodeState], channel: str) -> str:
-    # the ledger may not count on these yet, as after a failed join
+    # the ledger may not be relying on these nodes yet, for example after a failed join
     absent = [state for state in states if state.state == "absent"]
     if absent:
         return f"{name_nodes(absent)} {'is' if len(absent) == 1 else 'are'} not installed"
     if channel and all(state.has_answered for state in states):
-        return f"{name_nodes(states)} reported nothing about channel {channel}"
+        return f"{name_nodes(states)} reported no data for channel {channel}"
     return describe_unasked(states)
 
 
 def describe_unasked(states: Sequence[NodeState]) -> str:
-    """A clause about nodes that could not be asked, with the first reason."""
+    """Return a clause about nodes that could not be queried, including the first reason."""
     reason = next((one.detail for state in states for one in state.answers if one.state == "unasked"), "")
-    return f"{name_nodes(states)} could not be asked{f' ({reason})' if reason else ''}"
+    clause = f"{name_nodes(states)} could not be queried"
+    return f"{clause} ({reason})" if reason else clause
 
 
 def describe_stuck_pools(states: Sequence[NodeState]) -> str:
-    """A clause about `Health.stuck_pools`."""
-    return f"transactions wait at {name_nodes(states)} and get into no block, and the nodes lose their connections"
+    """Return a clause that describes `Health.stuck_pools`."""
+    return f"pending transactions at {name_nodes(states)} are not being included in blocks, and the nodes are losing connections"
 
 
 def _format_age(seconds: float) -> str:
