@@ -1,6 +1,6 @@
-"""A snapshot in, findings out, without I/O, so that a saved snapshot gives the same diagnosis on any machine.
+"""Turn a snapshot into findings. There is no I/O, so a saved snapshot gives the same diagnosis on any machine.
 
-`diagnose` is the pipeline: rules/ find problems, remedies/ and causes/ refine and link them, and the exit masks secrets. Each step
-decides by codes and by `Finding.facts`, never by the sentences of an earlier step. messages/ and knowledge/ interpret the texts of
-other programs.
+`diagnose` runs the pipeline: rules/ detects problems, remedies/ and causes/ refine and link them, and a final step
+masks secrets. Each step relies on codes and `Finding.facts`, never on the wording produced by an earlier step.
+messages/ and knowledge/ interpret the output of other programs.
 """

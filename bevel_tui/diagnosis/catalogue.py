@@ -1,7 +1,10 @@
-"""All codes of findings and their rank as causes. The texts are in knowledge/codes.toml, so that `help` and the docs cannot differ.
+"""The catalogue of finding codes, and how they rank as causes.
 
-``python -m bevel_tui.diagnosis.catalogue > docs/reference/diagnoses.md`` writes the page. One test compares it, and another one
-requires fixtures for every code.
+The descriptions are in knowledge/codes.toml, which both `help` and the docs use. To regenerate the reference page, run:
+
+    python -m bevel_tui.diagnosis.catalogue > docs/reference/diagnoses.md
+
+One test checks that the page is up to date, and another that every code has fixtures.
 """
 
 from __future__ import annotations
@@ -16,8 +19,11 @@ from bevel_tui.records.findings import Severity
 
 
 class CatalogueEntry(NamedTuple):
-    """A diagnosis. `group` determines its place on the page and its rank as a cause. A problem of an object explains
-    problems of the same object in later groups."""
+    """The description of one finding code.
+
+    `group` determines the entry's section on the reference page and its rank as a cause: if an object has several
+    problems, those in earlier groups explain those in later ones.
+    """
 
     code: str
     group: str
@@ -33,7 +39,7 @@ def _read_entries() -> dict[str, CatalogueEntry]:
 
 
 class _Catalogue(Mapping[str, CatalogueEntry]):
-    """Reads its file on first use, because a healthy network has no finding."""
+    """The catalogue entries by code. They are loaded on first use, because a healthy network has no findings."""
 
     def __getitem__(self, code: str) -> CatalogueEntry:
         return _read_entries()[code]
@@ -46,15 +52,15 @@ class _Catalogue(Mapping[str, CatalogueEntry]):
 
 
 BY_CODE: Mapping[str, CatalogueEntry] = _Catalogue()
-#: codes that explain a problem only if nothing else does
+#: codes that are accepted as a cause only if there is no other explanation
 LAST_RESORT = frozenset({"POD-LOG", "ING-IGNORED", "SVC-LBSYNC", "SVC-NONODE", "SVC-NOTRAFFIC"})
 #: codes that are only reported as the cause of another problem
 ONLY_AS_CAUSE = LAST_RESORT | {"CHANGED", "NET-EGRESS", "NODE-CPU", "POD-LIMIT"}
 
 
-#: ranks within a group. A node without a certificate is not ready. In the ledger's group, another genesis prevents connections to
-#: peers, and without peers there are no new blocks
-_WITHIN = {
+#: Ranks within a group. A missing certificate makes a node NotReady, so it ranks first. Similarly, a different genesis
+#: block prevents peer connections, and a node without peers receives no new blocks.
+_RANKS_WITHIN_GROUP = {
     "CONDITION": -1,  # an EVENT about the same object only repeats it
     "NODE-CERT": -1,
     "RUN-FAILED": -1,
@@ -71,12 +77,12 @@ _WITHIN = {
 
 
 def rank_as_cause(code: str) -> int:
-    """The rank of a code as a cause. At the same object, causes have lower numbers than their consequences."""
-    return 10 * int(read_file("codes")["groups"][BY_CODE[code].group]["rank"]) + _WITHIN.get(code, 0)
+    """Return a sort key for a code. Among the findings about one object, causes sort before their consequences."""
+    return 10 * int(read_file("codes")["groups"][BY_CODE[code].group]["rank"]) + _RANKS_WITHIN_GROUP.get(code, 0)
 
 
 def page() -> str:
-    """The content of docs/reference/diagnoses.md."""
+    """Return the content of docs/reference/diagnoses.md."""
     lines = [
         "# Diagnoses",
         "",

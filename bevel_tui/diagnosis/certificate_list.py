@@ -1,8 +1,7 @@
-"""List all certificates of a snapshot by their expiry, and the reasons for gaps in the list.
+"""List the certificates in a snapshot by expiry date, and explain why any may be missing from the list.
 
-A certificate in several Secrets is one entry (a CA's certificate is in those of all its nodes). The entry names the
-Secret of its owner. If Secrets cannot be read, the list contains the certificates that gateways showed in TLS
-handshakes.
+A certificate that is stored in several Secrets, as a CA's is for each of its nodes, is listed once under its owner's
+Secret. If Secrets cannot be read, the list contains the certificates that gateways presented in TLS handshakes.
 """
 
 from __future__ import annotations
@@ -18,9 +17,9 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
 
-#: seconds before the expiry at which a warning begins, because several organizations may have to sign
+#: seconds before expiry at which to start warning; renewal may need signatures from several organizations
 SOON = 90 * 86400.0
-#: keys of Secrets in which Bevel's charts keep copies of a CA's or an administrator's certificate
+#: Secret keys under which Bevel's charts store copies of a CA's or an administrator's certificate
 _COPIES = frozenset({"cacrt", "cacerts", "tlscacerts", "admincerts", "ca.crt", "cacert", "rootca", "truststore.jks"})
 #: lines about a certificate in the evidence of a TLS check
 _CERTIFICATE_LINE = LazyRegex(r"certificate (subject|issuer|expires|SHA-256): (.+)")
@@ -34,16 +33,16 @@ class Expiry:
     missing: tuple[str, ...] = ()
 
     def within(self, seconds: float) -> tuple[Certificate, ...]:
-        """The certificates that have expired or will expire within `seconds`."""
+        """Return the certificates that have expired or will expire within `seconds`."""
         return tuple(certificate for certificate in self.certificates if certificate.left < seconds)
 
 
 @cache_in_snapshot
 def expiry(snapshot: Snapshot) -> Expiry:
-    """List all certificates in a snapshot. Pure."""
-    certificates = [*_in_secrets(snapshot)]
+    """List all certificates in a snapshot, sorted by expiry date."""
+    certificates = [*_list_stored_certificates(snapshot)]
     fingerprints = {certificate.fingerprint for certificate in certificates}
-    certificates += (served for served in _served_certificates(snapshot) if served.fingerprint not in fingerprints)
+    certificates += (served for served in _list_served_certificates(snapshot) if served.fingerprint not in fingerprints)
     certificates.sort(key=lambda listed: (listed.not_after // 86400, listed.cluster, listed.place, listed.key))
     return Expiry(tuple(certificates), tuple(_describe_gaps(snapshot)))
 
@@ -54,25 +53,27 @@ def format_day(moment: float) -> str:
 
 
 def find_certificate_rules(platform: str) -> Certificates | None:
-    """What a platform knows about its certificates. None for a platform without any, and for an unknown one."""
+    """Return a platform's certificate rules, or None if the platform is unknown or uses no certificates."""
     return PLATFORMS[platform].certificates() if platform in PLATFORMS else None
 
 
-def _in_secrets(snapshot: Snapshot) -> Iterator[Certificate]:
+def _list_stored_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
     places: dict[str, list[tuple[ClusterSnapshot, CertificateFacts]]] = {}
     for cluster in snapshot.clusters:
         for fact in cluster.certificates:
             certificate_id = fact.fingerprint or f"{cluster.cluster}/{fact.namespace}/{fact.name}/{fact.key}"
             places.setdefault(certificate_id, []).append((cluster, fact))
-    for several in places.values():
-        several.sort(key=lambda one: (one[1].key in _COPIES, one[0].cluster, one[1].namespace, one[1].name, one[1].key))
-        cluster, fact = several[0]
-        network, platform, organization = _owner_of_namespace(snapshot, cluster.cluster, fact.namespace)
+    for locations in places.values():
+        locations.sort(
+            key=lambda one: (one[1].key in _COPIES, one[0].cluster, one[1].namespace, one[1].name, one[1].key)
+        )
+        cluster, fact = locations[0]
+        network, platform, organization = _identify_namespace_owner(snapshot, cluster.cluster, fact.namespace)
         rules = find_certificate_rules(platform)
-        if rules is not None and any(copy.key in rules.UNUSED for _, copy in several):
+        if rules is not None and any(copy.key in rules.UNUSED for _, copy in locations):
             continue
         home = f"{cluster.cluster}: {fact.namespace}/{fact.name}"
-        copies = dict.fromkeys(f"{other.cluster}: {copy.namespace}/{copy.name}" for other, copy in several)
+        copies = dict.fromkeys(f"{other.cluster}: {copy.namespace}/{copy.name}" for other, copy in locations)
         yield Certificate(
             not_after=fact.not_after,
             left=fact.not_after - cluster.now,
@@ -91,8 +92,8 @@ def _in_secrets(snapshot: Snapshot) -> Iterator[Certificate]:
         )
 
 
-def _served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
-    """One entry for each certificate from the TLS handshakes of this machine."""
+def _list_served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
+    """Yield each distinct certificate that was presented to this machine in a TLS handshake."""
     clocks = {cluster.cluster: cluster.now for cluster in snapshot.clusters}
     known_fingerprints = set()
     for check in snapshot.checks:
@@ -105,7 +106,7 @@ def _served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
         except ValueError:
             continue
         known_fingerprints.add(facts["SHA-256"])
-        network, platform, organization = _owner_of_host(snapshot, check.target.rpartition(":")[0])
+        network, platform, organization = _find_host_owner(snapshot, check.target.rpartition(":")[0])
         yield Certificate(
             not_after=end,
             left=end - clocks.get(check.cluster, snapshot.taken),
@@ -123,8 +124,8 @@ def _served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
         )
 
 
-def _owner_of_host(snapshot: Snapshot, host: str) -> tuple[str, str, str]:
-    """Network, platform and organization of a host. Empty if unknown."""
+def _find_host_owner(snapshot: Snapshot, host: str) -> tuple[str, str, str]:
+    """Return the network, platform and organization that a host belongs to, or empty strings if unknown."""
     for network in snapshot.networks:
         for endpoint in network.endpoints:
             if endpoint.host == host:
@@ -133,13 +134,13 @@ def _owner_of_host(snapshot: Snapshot, host: str) -> tuple[str, str, str]:
 
 
 def find_namespace_owner(snapshot: Snapshot, cluster: str, namespace: str) -> NetworkFacts:
-    """The network of a namespace. It is empty if there is none."""
+    """Return the network that owns a namespace, or an empty `NetworkFacts` if there is none."""
     return next((one for one in snapshot.networks if namespace in one.namespaces.get(cluster, ())), NetworkFacts(""))
 
 
 @cache_in_snapshot
-def _owner_of_namespace(snapshot: Snapshot, cluster: str, namespace: str) -> tuple[str, str, str]:
-    """Network, platform and organization of a namespace. Empty if unknown."""
+def _identify_namespace_owner(snapshot: Snapshot, cluster: str, namespace: str) -> tuple[str, str, str]:
+    """Return the network, platform and organization that a namespace belongs to, or empty strings if unknown."""
     network = find_namespace_owner(snapshot, cluster, namespace)
     owners = (step.organization for step in network.steps if (step.cluster, step.namespace) == (cluster, namespace))
     return network.name, network.platform, next(filter(None, owners), "")

@@ -1,6 +1,6 @@
-"""How far the request of a failed check has come: to no one, to the load balancer, or to the gateway.
+"""Determine how far a failed check's request got: nowhere, to the load balancer, or to the gateway.
 
-The code of a check ends with its kind of failure (`reachability.protocols.streams.FailureKind`), in all released versions.
+In all released versions, a check's code ends with the kind of failure (`reachability.protocols.streams.FailureKind`).
 """
 
 from __future__ import annotations
@@ -9,16 +9,16 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Facts, Finding
 
-#: problems that a check only finds after it has connected
+#: problems that a check can only detect after it has connected
 CONNECTED = frozenset({"NET-ANSWER", "TLS-SERVED"})
 _UNANSWERED = frozenset({"closed", "refused", "timeout", "unreachable"})
 _GATEWAY_ERRORS = frozenset({502, 503, 504})
-#: the status line of a response. Stored snapshots have the status only there
+#: the status line of a response, which is the only place where stored snapshots record the status
 _STATUS_LINE = LazyRegex(r"^HTTP (\d{3})\b")
 
 
 def read_check_facts(result: CheckResult) -> Facts:
-    """Return the facts of a failed check for its finding."""
+    """Return the `Facts` for the finding about a failed check."""
     status_line = _STATUS_LINE.search_lines(result.evidence)
     return Facts(
         check_code=result.code or "",
@@ -28,24 +28,27 @@ def read_check_facts(result: CheckResult) -> Facts:
 
 
 def is_timed_out(finding: Finding) -> bool:
-    """Whether the check of an address got no response."""
+    """Return whether the check of an address timed out."""
     return finding.kind == "Host" and finding.facts.check_code.partition("-")[2] == "timeout"
 
 
 def is_unreached_address(finding: Finding) -> bool:
-    """Whether a check has failed without an answer from the gateway, so that its load balancer may be the cause."""
+    """Return whether a check failed without a response from the gateway, which points to the load balancer."""
     kind = finding.facts.check_code.partition("-")[2]
-    # without HTTP, nothing shows who has left the request unanswered
+    # without HTTP, there is no way to tell which hop failed to respond
     is_silent_backend = kind == "backend" and finding.facts.http_status is None
     is_unanswered = finding.code in CONNECTED and (kind in _UNANSWERED or is_silent_backend)
     return finding.kind == "Host" and (finding.code == "NET-CLOSED" or is_unanswered)
 
 
 def is_unreached_backend(finding: Finding) -> bool:
-    """Whether the gateway has answered a check in place of the component."""
+    """Return whether a check got an HTTP 502, 503 or 504 from the gateway instead of a response from the backend."""
     return finding.code == "NET-ANSWER" and finding.facts.http_status in _GATEWAY_ERRORS
 
 
 def may_be_lost_behind_gateway(finding: Finding) -> bool:
-    """Whether a check has connected, and the component has not answered. With TLS passthrough, the gateway sends no status."""
+    """Return whether a check connected to the gateway but got no response from the backend.
+
+    This includes TLS passthrough, where the gateway sends no HTTP status.
+    """
     return is_unreached_backend(finding) or (finding.code in CONNECTED and is_unreached_address(finding))

@@ -1,7 +1,7 @@
-"""Determine the effect of a remedy's command on clusters: it reads, restarts pods, changes objects, or destroys data.
+"""Classify a remedy's command by whether it only reads, restarts pods, changes objects or destroys data.
 
-No finding contains a command that destroys data. Such a remedy is a last resort, and only its text describes it, with
-the data that would be lost (tests/diagnosis/test_remedies.py).
+No finding includes a command that destroys data. Such a remedy is a last resort, so it is only described in words,
+along with the data that would be lost (see tests/diagnosis/test_remedies.py).
 """
 
 from __future__ import annotations
@@ -15,8 +15,18 @@ from bevel_tui.records.findings import Effect
 
 _QUOTE = LazyRegex(r"[\"'\\]")
 _ORDER: tuple[Effect, ...] = ("reads", "restarts", "changes", "destroys")
-#: options of kubectl and helm whose value is the next word
-_VALUED = {"--context", "--kube-context", "--kubeconfig", "-n", "--namespace", "-l", "-o", "-c", "--field-selector"}
+#: kubectl and helm options that take the next word as their value
+_OPTIONS_WITH_VALUE = {
+    "--context",
+    "--kube-context",
+    "--kubeconfig",
+    "-n",
+    "--namespace",
+    "-l",
+    "-o",
+    "-c",
+    "--field-selector",
+}
 _READS = {
     "kubectl": {
         "config",
@@ -35,20 +45,20 @@ _READS = {
     "bevel-tui": {"check", "diagnose", "doctor", "plan", "report", "status", "bundle", "dashboard"},
     "vault": {"status"},
 }
-#: kinds whose deletion is final, because they contain data, keys or other objects
-_DATA = LazyRegex(
+#: kinds whose deletion is irreversible, because they contain data, keys or other objects
+_DATA_KINDS = LazyRegex(
     r"^(?:pvc|pv|persistentvolume|namespace|ns|secret|volumeattachment|crd|customresourcedefinition|node)"
 )
 
 
 def find_effect(command: str | None) -> Effect:
-    """The most severe effect of a shell line from a finding. ``reads`` without a command."""
-    return max(map(_effect_of_part, re.split(r"&&|\|\||;|\|", command or "")), key=_ORDER.index)
+    """Return the most severe effect of a finding's shell command, or ``reads`` if there is no command."""
+    return max(map(_classify_command, re.split(r"&&|\|\||;|\|", command or "")), key=_ORDER.index)
 
 
-def _effect_of_part(part: str) -> Effect:
+def _classify_command(part: str) -> Effect:
     text = part.strip(" ()")
-    try:  # mostly there are no quotes, and `split` is faster
+    try:  # most commands have no quotes, and `str.split` is faster
         tokens = shlex.split(text) if _QUOTE.search(text) else text.split()
     except ValueError:
         return "changes"
@@ -57,7 +67,7 @@ def _effect_of_part(part: str) -> Effect:
     tool = tokens[0]
     verb, target, *_ = (*_list_operands(tokens[1:]), "", "")
     if tool == "kubectl":
-        return _effect_of_kubectl(verb, target, is_forced="--force" in tokens)
+        return _classify_kubectl(verb, target, is_forced="--force" in tokens)
     if (tool, verb) in {("helm", "uninstall"), ("bevel-tui", "destroy")}:
         return "destroys"
     return "reads" if verb in _READS.get(tool, ()) else "changes"
@@ -68,10 +78,10 @@ def _list_operands(arguments: list[str]) -> Iterator[str]:
     for argument in arguments:
         if not is_value and not argument.startswith("-"):
             yield argument
-        is_value = not is_value and argument in _VALUED
+        is_value = not is_value and argument in _OPTIONS_WITH_VALUE
 
 
-def _effect_of_kubectl(verb: str, target: str, *, is_forced: bool) -> Effect:
+def _classify_kubectl(verb: str, target: str, *, is_forced: bool) -> Effect:
     if verb in _READS["kubectl"] or (verb == "rollout" and target in {"status", "history"}):
         return "reads"
     if (verb, target) == ("rollout", "restart"):
@@ -79,6 +89,6 @@ def _effect_of_kubectl(verb: str, target: str, *, is_forced: bool) -> Effect:
     if verb != "delete":
         return "changes"
     kind = target.partition("/")[0].lower()
-    if is_forced or _DATA.match(kind):
+    if is_forced or _DATA_KINDS.match(kind):
         return "destroys"
     return "restarts" if kind in {"pod", "pods", "po"} else "changes"

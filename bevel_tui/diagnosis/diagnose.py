@@ -1,6 +1,7 @@
-"""The pipeline of a diagnosis: rules, remedies, causes, evidence, mask.
+"""The diagnosis pipeline: apply the rules, derive remedies, link causes, add evidence and mask secrets.
 
-A rule only sees its own kind of object, so that it stays small. What needs several findings happens here, after all rules.
+To keep rules small, each looks at only one kind of object. Anything that involves several findings happens here, after
+all rules have run.
 """
 
 from __future__ import annotations
@@ -32,15 +33,18 @@ _NETWORK_COMMAND = LazyRegex(r"(^|&& )bevel-tui (?!restore )")
 
 
 def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
-    """Diagnose a snapshot. The causes of a broken path are first, then the most severe ones, each followed by its consequences.
-    Commands name `kubeconfig` if it is not the default one."""
+    """Diagnose a snapshot.
+
+    The root causes of a broken path come first, then the others by severity, each followed by its consequences. If
+    `kubeconfig` is given, the suggested commands use it instead of the default one.
+    """
     return Diagnosis(findings=tuple(map(mask_finding, add_evidence(snapshot, find_problems(snapshot, kubeconfig)))))
 
 
 def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Finding, ...]:
-    """The findings of `diagnose`, not masked yet, and with only the evidence on which they rest.
+    """Return the same findings as `diagnose`, but unmasked and without the additional evidence.
 
-    The findings of a cluster are cached with its snapshot. In a stream of snapshots, only changed clusters are
+    A cluster's findings are cached with its snapshot, so in a stream of snapshots only the clusters that changed are
     diagnosed again.
     """
     findings: list[Finding] = []
@@ -58,9 +62,9 @@ def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Fi
 
 
 def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
-    """The masked findings about the objects that a deployment watches, with the causes and in the order of `diagnose`.
+    """Return the masked findings about the objects that a deployment watches, linked and ordered as in `diagnose`.
 
-    Unlike `diagnose`, this keeps the normal waits and changes no severity.
+    Unlike `diagnose`, this keeps normal waits and does not change severities.
     """
     findings = apply_rules(cluster, pending)
     if len(findings) < 2 or all(finding.severity == "info" for finding in findings):
@@ -80,7 +84,9 @@ def _diagnose_cluster(
         findings += (*report_complaints(cluster, past_lines), *report_unnamed_problems(cluster))
     if not findings:
         return []
-    from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies  # a healthy network needs none
+    from bevel_tui.diagnosis.remedies.remedies_from_objects import (
+        derive_remedies,
+    )  # imported lazily, because a healthy network needs no remedies
 
     refined = add_circumstances(cluster, add_server_errors(cluster, derive_remedies(cluster, findings)))
     return [insert_context(finding, cluster.context or cluster.cluster) for finding in refined]
@@ -90,7 +96,7 @@ def _add_shared_causes(snapshot: Snapshot, diagnosis: Diagnosis) -> tuple[Findin
     findings_by_id = {finding.id: finding for finding in diagnosis.findings}
     for shared_cause, members in find_shared_causes(snapshot, diagnosis.roots):
         finding = shared_cause
-        if finding.kind == "Service":  # a gateway; the others have the remedy and the command of a member
+        if finding.kind == "Service":  # a gateway; other shared causes reuse a member's remedy and command
             finding = _insert_cluster_context(snapshot, finding)
         findings_by_id[finding.id] = finding.model_copy(update={"effect": find_effect(finding.command)})
         for member in members:
@@ -106,14 +112,17 @@ def _insert_cluster_context(snapshot: Snapshot, finding: Finding) -> Finding:
 
 
 def _insert_kubeconfig(snapshot: Snapshot, finding: Finding, kubeconfig: str | None) -> Finding:
-    """Insert the kubeconfig into the finding's commands: that of the cluster for kubectl and Helm, and the one of all
-    clusters for bevel-tui, which reads the others from the preset."""
+    """Add the kubeconfig to a finding's commands.
+
+    kubectl and Helm get the cluster's own kubeconfig. bevel-tui gets the shared one, because it reads any per-cluster
+    kubeconfigs from the preset.
+    """
     cluster = snapshot.cluster(finding.cluster)
-    of_cluster = cluster.kubeconfig if cluster and cluster.kubeconfig else kubeconfig
-    if not of_cluster:
+    cluster_kubeconfig = cluster.kubeconfig if cluster and cluster.kubeconfig else kubeconfig
+    if not cluster_kubeconfig:
         return finding
-    command = use_kubeconfig(finding.command, of_cluster) if finding.command else None
+    command = use_kubeconfig(finding.command, cluster_kubeconfig) if finding.command else None
     if command and kubeconfig and _NETWORK_COMMAND.search(command):
         command = f"{command} --kubeconfig {quoted(kubeconfig)}"
-    remedy = use_kubeconfig(finding.remedy, of_cluster)
+    remedy = use_kubeconfig(finding.remedy, cluster_kubeconfig)
     return finding.model_copy(update={"remedy": remedy, "command": command})

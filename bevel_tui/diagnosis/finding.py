@@ -1,4 +1,4 @@
-"""Create and revise findings. Only this module does so, because a finding's facts must stay in step with its sentences."""
+"""Create and update findings. All such changes go through this module, so that a finding's facts match its text."""
 
 from __future__ import annotations
 
@@ -27,13 +27,16 @@ _NO_FACTS = Facts()
 
 
 def may_come(pending: Pending, kind: str, name: str, namespace: str | None) -> bool:
-    """Whether a missing object may still be created by a step of this run."""
+    """Return whether a step of this run may still create a missing object."""
     return any(ref.kind == kind and ref.name == name and ref.namespace == namespace for ref in pending)
 
 
 class ClusterItem(NamedTuple):
-    """What a finding can be about: an object, or an item that is not a Kubernetes object, such as a ``Release``, ``Host``, ``Vault``
-    or ``Cluster``. `namespace` is empty if it has none."""
+    """The subject of a finding: a Kubernetes object, or something else such as a ``Release``, ``Host``, ``Vault`` or
+    ``Cluster``.
+
+    `namespace` is empty for items that have no namespace.
+    """
 
     cluster: str
     kind: str
@@ -42,11 +45,11 @@ class ClusterItem(NamedTuple):
 
     @property
     def key(self) -> str:
-        """``Kind/namespace/name``."""
+        """The item's key, in the form ``Kind/namespace/name``."""
         return f"{self.kind}/{self.namespace}/{self.name}"
 
     def kubectl(self, verb: str, options: str = "") -> str:
-        """The kubectl command that applies a verb to this object."""
+        """Return the kubectl command that runs `verb` on this object."""
         return kubectl(self.namespace, f"{verb} {self.kind.lower()} {self.name} {options}".rstrip())
 
     def report(
@@ -62,10 +65,10 @@ class ClusterItem(NamedTuple):
         terminal: bool = False,
         facts: Facts = _NO_FACTS,
     ) -> Finding:
-        """Create a finding about this item. The default severity is that of the catalogue.
+        """Create a finding about this item. The severity defaults to the one in the catalogue.
 
-        Each piece of evidence is shortened to one line without control characters. The evidence is the finding's quotation,
-        unless `facts` has one.
+        Each piece of evidence is shortened to one line without control characters. Unless `facts` already has a
+        quotation, the evidence is used as the quotation.
         """
         finding = Finding(
             code=code,
@@ -86,38 +89,41 @@ class ClusterItem(NamedTuple):
 
 
 def locate(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> ClusterItem:
-    """The item for an object. The objects of a snapshot can lack their kind."""
+    """Return the `ClusterItem` for an object. `kind` is needed because objects in a snapshot may not include it."""
     return ClusterItem(snapshot.cluster, kind, obj.namespace or "", obj.name)
 
 
 def locate_cluster(name: str) -> ClusterItem:
-    """The item for a whole cluster."""
+    """Return the `ClusterItem` for a whole cluster."""
     return ClusterItem(name, "Cluster", "", name)
 
 
 def get_advice(finding: Finding) -> Advice:
-    """Return a finding's remedy with the names of the shared remedies in it."""
+    """Return a finding's remedy, along with the names of the shared remedies that it contains."""
     return Advice(finding.remedy, finding.facts.advice)
 
 
 def lacks_remedy(finding: Finding) -> bool:
-    """Whether a finding says that no remedy is known."""
+    """Return whether a finding has no known remedy."""
     return is_unexplained(get_advice(finding))
 
 
 def end_sentence(text: str) -> str:
-    """Add a full stop to a sentence that ends with the words of another program, unless these have their own mark."""
+    """Add a full stop to `text` unless it already ends with one, or with a question or exclamation mark."""
     return text if text.endswith((".", "!", "?")) else f"{text.removesuffix(':')}."
 
 
 def replace_remedy(finding: Finding, remedy: str, command: str | None = None) -> Finding:
-    """Return the finding with another remedy, and with another command if one is given."""
+    """Return a copy of the finding with a new remedy and, if given, a new command."""
     revised = finding.model_copy(update={"remedy": str(remedy), "command": command or finding.command})
     return revised.with_facts(replace(finding.facts, advice=list_names(remedy)))
 
 
 def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Finding:
-    """Return the finding with another sentence in its cause. `quotation` has the words of other programs in this sentence."""
+    """Return a copy of the finding with `sentence` appended to its cause.
+
+    `quotation` is the part of the sentence that is quoted from another program.
+    """
     facts = finding.facts
     problem = finding.facts.problem or finding.cause
     facts = replace(
@@ -127,7 +133,7 @@ def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Findin
 
 
 def name_node(finding: Finding, node: str) -> Finding:
-    """Return a finding about a pod with the name of its ledger node in front, unless it has that already."""
+    """Prefix a pod finding's cause with the name of its ledger node, unless the cause already includes it."""
     facts = finding.facts
     if facts.names_node:
         return finding
@@ -136,7 +142,7 @@ def name_node(finding: Finding, node: str) -> Finding:
 
 
 def mask_finding(finding: Finding) -> Finding:
-    """Return a finding as it may leave the program, with the secrets in its quotations masked."""
+    """Return the finding with any secrets masked, so that it is safe to output."""
     facts = finding.facts
     if not has_hint_of_secret(" ".join((finding.cause, finding.remedy, facts.quotation, *finding.evidence))):
         return finding
@@ -148,21 +154,20 @@ def mask_finding(finding: Finding) -> Finding:
 
 
 def abbreviate(names: Sequence[str], most: int) -> str:
-    """The first names of a list, with dots if there are more."""
+    """Join the first `most` names, adding an ellipsis if there are more."""
     return ", ".join(names[:most]) + (" ..." if len(names) > most else "")
 
 
 def kubectl(where: str | None, words: str) -> str:
-    """A kubectl command with the placeholder CONTEXT, which is replaced later."""
+    """Return a kubectl command with the placeholder CONTEXT, which is replaced later."""
     return f"kubectl --context CONTEXT {f'-n {where} ' if where else ''}{words}"
 
 
 def advise_rollback(release: str, where: str, revision: int) -> tuple[str, str]:
-    """The remedy and command that restore changed objects of a release. A rollback to the current revision applies
-    its objects again, and only restarts pods whose template was changed.
+    """Return the remedy and the command that undo manual changes to a release's objects.
 
-    Helm 4 does not overwrite the changes of others without --force-conflicts. Helm 3 does not have this option, and
-    overwrites them.
+    Rolling back to the current revision reapplies its objects, and only restarts pods whose template was changed. Helm
+    4 needs --force-conflicts to overwrite changes made by others. Helm 3 has no such option and always overwrites them.
     """
     rollback = f"helm --kube-context CONTEXT -n {where} rollback {release} {revision}"
     return (
@@ -172,6 +177,9 @@ def advise_rollback(release: str, where: str, revision: int) -> tuple[str, str]:
 
 
 def bevel_tui_command(network: str, words: str = "") -> str:
-    """A bevel-tui command that uses the preset in a network's clusters. `words` are its name and options; default: deploy."""
+    """Return a bevel-tui command that uses the preset stored in a network's clusters.
+
+    `words` contains the subcommand and its options, and defaults to ``deploy``.
+    """
     verb, *options = words.split() or ["deploy"]
     return " ".join(("bevel-tui", verb, network, *options))

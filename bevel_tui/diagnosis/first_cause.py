@@ -1,4 +1,4 @@
-"""The first cause of a network and its place in the network, so that a view can draw the diagnosis."""
+"""Locate a network's first root cause in its topology, so that a view can highlight it."""
 
 from __future__ import annotations
 
@@ -22,15 +22,16 @@ Part = Literal["nodes", "organization", "gateway", "name", "link", "cluster"]
 
 @dataclass(frozen=True, slots=True)
 class CauseLocation:
-    """Where a root cause is. `part` says what to mark, and `cluster` is the name in the snapshot.
+    """The location of a root cause. `cluster` is the cluster's name in the snapshot, and `part` is what to highlight:
 
-    - ``nodes``: the ledger nodes in `nodes`. If a machine is the cause, they are those that run on it.
-    - ``organization``: something of `organization` that is no ledger node, such as its CA.
-    - ``gateway``, ``name``: the cluster's gateway with its load balancer, or the DNS name `host`.
-    - ``link``: the connections (from, to) between clusters in `links`.
-    - ``cluster``: its API server, or something that all its pods share.
+    - ``nodes``: the ledger nodes in `nodes`. If the cause is a machine, these are the nodes that run on it.
+    - ``organization``: a component of `organization` other than a ledger node, such as its CA.
+    - ``gateway``: the cluster's gateway and its load balancer.
+    - ``name``: the DNS name `host`.
+    - ``link``: the (from, to) connections between clusters in `links`.
+    - ``cluster``: the API server, or something that all of the cluster's pods share.
 
-    `affected` are the other nodes that suffer: those on a broken path, and those whose clients cannot send transactions.
+    `affected` lists the other affected nodes: those on a broken path, and those whose clients cannot send transactions.
     """
 
     finding: Finding
@@ -44,20 +45,23 @@ class CauseLocation:
 
 
 def locate_first_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts) -> CauseLocation | None:
-    """The location of the root cause that `status` and `diagnose` show first. None if the network has no finding."""
+    """Locate the root cause that `status` and `diagnose` show first. Return None if the network has no findings."""
     roots = (root for root in diagnosis.roots if belongs_to(network, root))
     return next((locate_cause(snapshot, diagnosis, network, root) for root in roots), None)
 
 
 def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, root: Finding) -> CauseLocation:
-    """The location of any root cause of a network."""
+    """Return the location of one of a network's root causes."""
     health = judge_health(snapshot, network)
     links = _list_links(health) if root.code == PARTITION else frozenset()
     states = [] if links else _list_own_nodes(snapshot, diagnosis, health, root)
     nodes = tuple(state.node for state in states)
     organization = _find_organization(network, root, states)
     part = "link" if links else _choose_part(network, root, has_nodes=bool(nodes), organization=organization)
-    suffering = (*list_path_nodes(health), *(one for one in health.nodes if one.node.organization in health.blocked))
+    affected_states = (
+        *list_path_nodes(health),
+        *(one for one in health.nodes if one.node.organization in health.blocked),
+    )
     if part != "nodes":
         nodes = ()
     return CauseLocation(
@@ -68,12 +72,15 @@ def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts
         nodes,
         root.name if root.kind in {"Domain", "Host"} else "",
         links,
-        tuple(dict.fromkeys(state.node for state in suffering if state.node not in nodes)),
+        tuple(dict.fromkeys(state.node for state in affected_states if state.node not in nodes)),
     )
 
 
 def _list_links(health: Health) -> frozenset[Direction]:
-    """Lost transactions show no direction, so both count."""
+    """Return the broken connections between clusters.
+
+    Stuck transactions reveal no direction, so they count for both.
+    """
     if health.cuts:
         return health.cuts
     clusters = {state.node.organization: state.cluster for state in health.nodes}
@@ -105,7 +112,10 @@ def _find_organization(network: NetworkFacts, root: Finding, states: Iterable[No
 
 
 def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, root: Finding) -> list[NodeState]:
-    """The nodes that a root cause is about. For an object that only serves them, its nearest consequences tell."""
+    """Return the ledger nodes that a root cause is about.
+
+    If the cause is a supporting object, the nodes are taken from its closest consequences.
+    """
     if root.code in {OUTAGE, ROUNDS, PARTITION}:
         return list(health.culprits) or list_path_nodes(health)
     if root.kind == "Cluster":

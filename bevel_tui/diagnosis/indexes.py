@@ -1,4 +1,4 @@
-"""Indexes of a snapshot. A search through all objects for each failing one would take quadratic time."""
+"""Helpers for indexing a snapshot. Without indexes, scanning all objects for each failing one takes quadratic time."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Arguments = ParamSpec("Arguments")
 def cache_in_snapshot(
     compute: Callable[Concatenate[Observed, Arguments], Value],
 ) -> Callable[Concatenate[Observed, Arguments], Value]:
-    """Keep the results of a function for as long as its snapshot exists. Callers must not change them."""
+    """Cache a function's results for the lifetime of its snapshot argument. Callers must not modify the results."""
 
     @wraps(compute)
     def cached(snapshot: Observed, /, *arguments: Arguments.args, **options: Arguments.kwargs) -> Value:
@@ -31,7 +31,7 @@ def cache_in_snapshot(
 
 
 def group_pairs(pairs: Iterable[tuple[Key, Value]]) -> dict[Key, list[Value]]:
-    """The values of each key, in their order."""
+    """Group (key, value) pairs by key, preserving the order of the values."""
     groups: dict[Key, list[Value]] = {}
     for key, value in pairs:
         groups.setdefault(key, []).append(value)

@@ -1,4 +1,7 @@
-"""Regular expressions that are compiled on first use. The diagnosis has 200 of them, and a healthy network needs hardly any."""
+"""Regular expressions that are compiled on first use.
+
+The diagnosis defines about 200 patterns, and a healthy network needs hardly any of them.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +11,7 @@ from functools import cached_property
 
 
 class LazyRegex:
-    """The methods of `re.Pattern` that the diagnosis uses. Flags are part of the pattern, such as ``(?i)``."""
+    """A lazily compiled subset of `re.Pattern`. Flags must be written inline, such as ``(?i)``."""
 
     def __init__(self, pattern: str) -> None:
         self.pattern = pattern
@@ -21,7 +24,7 @@ class LazyRegex:
         return self.compiled.search(text)
 
     def search_lines(self, lines: Iterable[str]) -> re.Match[str] | None:
-        """The match in the first line that has one."""
+        """Return the match from the first line that matches, or None."""
         return next(filter(None, map(self.compiled.search, lines)), None)
 
     def match(self, text: str) -> re.Match[str] | None:

@@ -1,4 +1,4 @@
-"""Describe the changes between two snapshots for the dashboard's timeline. Pure."""
+"""Describe the changes between two snapshots for the dashboard's timeline."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _KINDS = ("Pod", "Job", "StatefulSet", "Deployment", "DaemonSet", "PersistentVol
 
 @dataclass(frozen=True, slots=True)
 class Moment:
-    """A change. `time` is in seconds since the epoch on this machine's clock."""
+    """One change in the timeline. `time` is in seconds since the epoch, on this machine's clock."""
 
     time: float
     cluster: str
@@ -29,9 +29,9 @@ class Moment:
 
 
 def between(before: Snapshot, after: Snapshot, then: Diagnosis, now: Diagnosis) -> tuple[Moment, ...]:
-    """The changes between two snapshots of one watch: access, releases, states of objects, new and solved problems.
+    """Return the changes between two snapshots of a watch: in access, releases, object states and problems.
 
-    Clusters whose snapshot is the same Python object are skipped.
+    Clusters whose snapshot is the same Python object in both are skipped.
     """
     old_clusters = {cluster.cluster: cluster for cluster in before.clusters}
     moments: list[Moment] = []
@@ -62,7 +62,7 @@ def _compare_clusters(time: float, old: ClusterSnapshot, new: ClusterSnapshot) -
     if old.access.state != new.access.state:
         yield Moment(time, here, None, "Cluster", here, "changed", f"API: {old.access.state} -> {new.access.state}")
     if old.access.state != "ok" or new.access.state != "ok":
-        return  # unknown objects have not appeared or disappeared
+        return  # objects that cannot be read must not be reported as created or deleted
     old_states = {(release.namespace, release.name): (release.revision, release.status) for release in old.releases}
     for release in new.releases:
         old_state = old_states.get((release.namespace, release.name))
@@ -93,7 +93,7 @@ def _compare_objects(time: float, old: ClusterSnapshot, new: ClusterSnapshot, ki
 
 
 def describe_state(kind: str, obj: KubeObject) -> str:
-    """The state of an object in one or two words, for lists."""
+    """Describe an object's state in a few words, for use in lists."""
     if isinstance(obj, Pod):
         return _describe_pod(obj)
     if isinstance(obj, Workload):

@@ -1,6 +1,6 @@
-"""What deserves a closer look: the namespaces with problems, and the running pods behind addresses that do not answer.
+"""Select what to investigate further: namespaces with problems, and the running pods behind unresponsive addresses.
 
-Only this is read whole (`operations.watch.investigation`).
+Only these are read in full (see `operations.watch.investigation`).
 """
 
 from __future__ import annotations
@@ -22,8 +22,12 @@ from bevel_tui.records.snapshot import Snapshot
 
 
 class Suspects(NamedTuple):
-    """The problems of one cluster: its findings, the namespaces that they concern, and the running pods behind addresses and
-    ledgers with a problem, or that serve a failing client. `path_pods` are those on a ledger's broken path."""
+    """What to investigate in one cluster.
+
+    - `findings`, `namespaces`: the cluster's findings and the namespaces that they concern.
+    - `pods`: the running pods behind failing addresses and ledger nodes, and those that serve a failing client.
+    - `path_pods`: the pods on a ledger's broken path.
+    """
 
     findings: tuple[Finding, ...] = ()
     namespaces: frozenset[str] = frozenset()
@@ -32,11 +36,13 @@ class Suspects(NamedTuple):
 
 
 def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
-    """Return the problems of each cluster that has any."""
-    needs = DependencyGraph(snapshot)
-    findings = [mask_finding(one) for one in find_problems(snapshot) if one.code != "EXPOSED"]  # nothing has failed
-    pods = dict(pair for finding in findings for pair in find_involved_pods(needs, finding))
-    pods.update(pair for finding in find_lagging_nodes(snapshot) for pair in find_pods_behind(needs, finding))
+    """Return the `Suspects` of each cluster that has problems."""
+    graph = DependencyGraph(snapshot)
+    findings = [
+        mask_finding(one) for one in find_problems(snapshot) if one.code != "EXPOSED"
+    ]  # an exposure is not a failure
+    pods = dict(pair for finding in findings for pair in find_involved_pods(graph, finding))
+    pods.update(pair for finding in find_lagging_nodes(snapshot) for pair in find_pods_behind(graph, finding))
     findings_by_cluster = group_pairs((finding.cluster, finding) for finding in findings)
     pods_by_cluster = group_pairs((item.cluster, pod) for item, pod in pods.items())
     path_pods = group_pairs((one.cluster.cluster, one) for one in list_all_path_pods(snapshot))
@@ -51,7 +57,7 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
 
 
 def _list_namespaces(snapshot: Snapshot, cluster: str, findings: list[Finding]) -> Iterator[str]:
-    """The namespaces of the findings' objects, and those of the nodes behind their hosts."""
+    """Yield the namespaces of the findings' objects, and of the ledger nodes behind their hosts."""
     yield from (finding.namespace for finding in findings if finding.namespace)
     for finding, endpoint in product(findings, snapshot.list_endpoints(cluster)):
         if finding.name in {endpoint.host, endpoint.release}:

@@ -1,1 +1,1 @@
-"""Links between findings, so that one fault is reported as one root with its consequences."""
+"""Link related findings, so that each fault is reported once, as a root cause with its consequences."""

@@ -1,6 +1,7 @@
-"""Add the facts to a finding that its rule does not read: who has removed earlier pods, a newer template, and other warnings.
+"""Add context to findings, such as earlier evictions, a newer pod template or related warnings.
 
-A rule describes the state of one object. The reason for that state is often in an earlier event, or at the object's owner or node.
+A rule only describes the state of one object, but the reason for that state is often found in an earlier event, or on
+the object's owner or Kubernetes node.
 """
 
 from __future__ import annotations
@@ -31,30 +32,30 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: maximum age of events in seconds
-_RECENT = 1800.0
-#: reasons of events about a pod that another program removes: the scheduler, the descheduler, the vertical autoscaler, Karpenter
-#: and the kubelet
-_REMOVALS = frozenset({"Preempted", "Descheduled", "EvictedByVPA", "Evicted"})
-#: reasons of events about a node that has run out of memory [kubelet: oom watcher; node-problem-detector]
+_MAX_EVENT_AGE = 1800.0
+#: event reasons for a pod that was removed by the scheduler, the descheduler, the vertical autoscaler, Karpenter or the
+#: kubelet
+_REMOVAL_REASONS = frozenset({"Preempted", "Descheduled", "EvictedByVPA", "Evicted"})
+#: event reasons for a node that ran out of memory [kubelet: oom watcher; node-problem-detector]
 NODE_MEMORY = frozenset({"SystemOOM", "OOMKilling"})
-#: reasons of warnings that healthy nodes have too
-_USUAL_FOR_NODES = frozenset(
+#: warning reasons that also occur on healthy nodes
+_HARMLESS_NODE_WARNINGS = frozenset(
     {"DNSConfigForming", "InvalidDiskCapacity", "CgroupV1", "PossibleMemoryBackedVolumesOnDisk"}
 )
-#: codes that only say that a pod has not become ready, or has not finished
+#: codes that only indicate that a pod never became ready or never finished
 _UNFINISHED = frozenset({"JOB-BACKOFF", "POD-PROBE"})
 #: KEDA: "Deactivated apps/v1.StatefulSet NAMESPACE/NAME from 1 to 0"
 _DEACTIVATED = LazyRegex(r"(?P<kind>\w+) (?P<key>\S+/\S+) from \d+ to 0$")
 _SERVICE_LOOKUP = LazyRegex(
     r"lookup (?P<service>[\w-]+)\.(?P<namespace>[\w-]+)\.svc\.(?P<domain>[\w.-]+) on \S+: no such host"
 )
-#: seconds after which the kubelet has restarted a failing container, with a margin
+#: the kubelet's longest restart backoff in seconds, plus a margin
 _LONGEST_BACKOFF = 360.0
 _GENERATED_SUFFIX = LazyRegex(r"-[a-z0-9]{5}$")
 
 
 def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
-    """Extend the causes of findings, and correct the remedies that the new facts contradict."""
+    """Yield the findings with context added to their causes, and with remedies adjusted to that context."""
     for finding in findings:
         extended = finding
         for find in _FINDERS.get(finding.kind, ()) if finding.severity != "info" else ():
@@ -68,9 +69,9 @@ def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
 
 @cache_in_snapshot
 def _list_events_of_kind(snapshot: ClusterSnapshot, kind: str) -> list[KubeEvent]:
-    """The recent events about objects of a kind, oldest first. They include objects that no longer exist."""
+    """Return the recent events for objects of one kind, including deleted objects, oldest first."""
     events = (event for event in snapshot.of("Event") if event.subject.kind == kind)
-    recent_events = [event for event in events if snapshot.now - (event.last_seen_at or 0.0) < _RECENT]
+    recent_events = [event for event in events if snapshot.now - (event.last_seen_at or 0.0) < _MAX_EVENT_AGE]
     return sorted(recent_events, key=lambda event: event.last_seen_at or 0.0)
 
 
@@ -80,10 +81,10 @@ def _quote_event(event: KubeEvent) -> str:
 
 @cache_in_snapshot
 def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, str], list[KubeEvent]]:
-    """The events about removed pods, by (kind, namespace, name) of the pod and of the Job that may have created it."""
+    """Index pod removal events by (kind, namespace, name), under both the pod and the Job that may own it."""
     index: dict[tuple[str, str | None, str], list[KubeEvent]] = {}
     for event in _list_events_of_kind(snapshot, "Pod"):
-        if event.reason in _REMOVALS:
+        if event.reason in _REMOVAL_REASONS:
             place = event.subject.namespace or None
             pod_name = event.subject.name
             index.setdefault(("Pod", place, pod_name), []).append(event)
@@ -92,30 +93,37 @@ def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, st
 
 
 def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """The evictions of a Job's pods, or of a StatefulSet's earlier pods, which had the same name."""
+    """Describe any evictions of a Job's pods, or of earlier StatefulSet pods with the same name."""
     removals = _index_removals(snapshot).get((finding.kind, finding.namespace, finding.name))
     if not removals or finding.code == "POD-EVICT":
         return None
     count = sum(event.count for event in removals)
-    subject = "An earlier pod was" if count == 1 else f"{count} earlier pods were"
-    sentence = f"{subject} removed ({_quote_event(removals[-1])})"
+    reason = _quote_event(removals[-1])
+    if count == 1:
+        sentence = f"An earlier pod was removed ({reason})"
+    else:
+        sentence = f"{count} earlier pods were removed ({reason})"
     if removals[-1].reason == "Preempted":
-        advice = "To protect the pod from those with a higher priority, give it a higher PriorityClass."
+        advice = "To keep the pod from being preempted, give it a higher PriorityClass."
         return Problem(sentence, get_advice(finding) + f" {advice}")
     if count == 1 or finding.code not in _UNFINISHED:
         return Problem(sentence)
     if removals[-1].type == "Warning":  # the kubelet's evictions cannot be prevented
-        return Problem(sentence, "Free up the resource in the message, or raise the pod's request or limit for it.")
+        return Problem(
+            sentence, "Free up the resource named in the message, or raise the pod's request or limit for it."
+        )
     return Problem(
         sentence,
-        "Exclude the pods from the program that evicts them, so that they have time to start or finish (Karpenter: the "
+        "Exempt the pods from eviction so that they have time to start or finish (Karpenter: the "
         "annotation karpenter.sh/do-not-disrupt; descheduler: evictableNamespaces; vertical autoscaler: updateMode Initial).",
     )
 
 
 def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """A template that has not reached a failing pod. Kubernetes does not replace a StatefulSet's pod that is not ready
-    (kubernetes/kubernetes#67250)."""
+    """Detect a failing pod that was created from an outdated template.
+
+    Kubernetes does not replace a StatefulSet's pod while it is not ready (kubernetes/kubernetes#67250).
+    """
     if finding.code in {"POD-LOG", "POD-TERMINATING"}:
         return None
     pod = find_reporting_pod(snapshot, finding)
@@ -124,20 +132,17 @@ def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem
     spec = workload.spec
     partition = spec.number("updateStrategy", "rollingUpdate", "partition")
     if spec.flag("paused") and not workload.status.flag("updatedReplicas"):
-        reason = ", whose rollout is paused"
+        cause = f"The pod uses an outdated template because the rollout of {kind} {workload_name} is paused"
         step = "resume the rollout (kubectl rollout resume)"
     elif not _has_earlier_revision(pod, workload):
         return None
     elif int(pod.name.rpartition("-")[2]) < partition:
-        reason = f", whose partition {partition} excludes it"
+        cause = f"The pod uses an outdated template because {kind} {workload_name} only updates pods from partition {partition} up"
         step = "lower the partition, then delete the pod"
     else:
-        reason = ""
+        cause = f"The pod still uses an outdated template of {kind} {workload_name}"
         step = "delete the pod"
-    return Problem(
-        f"The pod has an earlier template than {kind} {workload_name}{reason}",
-        f"If the current template corrects the problem, {step}. Otherwise: " + get_advice(finding),
-    )
+    return Problem(cause, f"If the current template fixes the problem, {step}. Otherwise: " + get_advice(finding))
 
 
 def _has_earlier_revision(pod: Pod, stateful_set: KubeObject) -> bool:
@@ -146,7 +151,7 @@ def _has_earlier_revision(pod: Pod, stateful_set: KubeObject) -> bool:
 
 
 def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """A warning about a pod that may show why its lookups or connections fail, or why its volume is not mounted in time."""
+    """Find a warning event that may explain a pod's failed DNS lookups, failed connections or mount timeout."""
     is_unexplained_mount = finding.code == "MOUNT-FAIL" and lacks_remedy(finding)
     if not is_failed_connection(finding.code) and not is_unexplained_mount:
         return None
@@ -155,19 +160,23 @@ def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | 
 
 
 def _find_node_resolver(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """A pod that asks the name server of its node for the name of a Service."""
+    """Detect a pod that tries to resolve a Service name through its Kubernetes node's DNS server."""
     lookup = find_failed_lookup(finding)
     is_service = lookup is not None and ".svc" in lookup.host
     if not is_service or find_reporting_pod(snapshot, finding).spec.text("dnsPolicy") != "Default":
         return None
     return Problem(
-        "The pod uses its node's name server (hostNetwork or dnsPolicy), which does not know the names of Services",
-        "Set dnsPolicy: ClusterFirstWithHostNet in the pod.",
+        "The pod uses its node's DNS server (because of hostNetwork or dnsPolicy), which cannot resolve Service names",
+        "Set dnsPolicy: ClusterFirstWithHostNet in the pod spec.",
     )
 
 
 def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """A Service with a cluster IP whose full name does not resolve. Its name depends neither on its pods nor on an external one."""
+    """Detect a failed lookup of the fully qualified name of an existing Service.
+
+    Only Services with a cluster IP are considered, because their DNS records depend neither on ready pods nor on an
+    external name.
+    """
     match = _SERVICE_LOOKUP.search(finding.facts.quotation) if finding.code == "POD-RESOLVE" else None
     service = snapshot.find("Service", match["namespace"], match["service"]) if match else None
     if match is None or service is None or service.spec.text("clusterIP") == "None":
@@ -176,13 +185,13 @@ def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Pro
     if is_new or service.type == "ExternalName" or _find_node_resolver(snapshot, finding):
         return None
     return Problem(
-        f"Service {match['namespace']}/{match['service']} exists, so the pod's name server does not serve the cluster domain {match['domain']}",
-        "Compare the domain and the name server with /etc/resolv.conf in the pod. If the cluster has another domain, use it, or omit the domain.",
+        f"Service {match['namespace']}/{match['service']} exists, so the pod's DNS server does not serve the cluster domain {match['domain']}",
+        "Check the domain and the DNS server against the pod's /etc/resolv.conf. If the cluster has a different domain, use that or omit the domain.",
     )
 
 
 def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """The report of a node that has killed a process, for a container that was killed without exceeding its limit."""
+    """Find the node's out-of-memory event for a container that was killed without exceeding its own limit."""
     pod = find_reporting_pod(snapshot, finding)
     if finding.code not in {"POD-CRASH", "POD-INIT"} or not has_killed_container(pod):
         return None
@@ -190,34 +199,37 @@ def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Proble
     for event in reversed(_list_events_of_kind(snapshot, "Node")):
         if event.reason in NODE_MEMORY and event.subject.name == node_name:
             return Problem(
-                f"Node {node_name} has killed a process for lack of memory ({_quote_event(event)})",
-                "Compare the memory that the node's pods use (kubectl top pods -A) with their requests and limits. Give this pod "
-                "a request that covers its use, and limit the pods that use much more than they request.",
+                f"Node {node_name} ran out of memory and killed a process ({_quote_event(event)})",
+                "Compare the memory usage of the node's pods (kubectl top pods -A) with their requests and limits. Give this pod "
+                "a request that covers its usage, and set limits on pods that use much more than they request.",
             )
     return None
 
 
 def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """The newest warning about a node with a problem. The kubelet's events do not have the node's uid."""
+    """Find the latest unusual warning for a failing Kubernetes node.
+
+    Events are matched by name, because the kubelet's events do not include the node's UID.
+    """
     for event in reversed(_list_events_of_kind(snapshot, "Node") if finding.code.startswith("NODE-") else ()):
-        is_unusual = event.type == "Warning" and event.reason not in _USUAL_FOR_NODES
+        is_unusual = event.type == "Warning" and event.reason not in _HARMLESS_NODE_WARNINGS
         if is_unusual and event.subject.name == finding.name:
             return Problem(f"Node {finding.name} also reports {_quote_event(event)}")
     return None
 
 
 def _find_deactivation(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
-    """The ScaledObject that has scaled a workload to zero, and would do so again."""
+    """Find the KEDA ScaledObject that scaled a workload to zero and would do so again."""
     for event in _list_events_of_kind(snapshot, "ScaledObject") if finding.code == "WL-ZERO" else ():
         target = _DEACTIVATED.search(event.message)
         if target and (target["kind"], target["key"]) == (finding.kind, f"{finding.namespace}/{finding.name}"):
             scaler = f"ScaledObject {event.subject.name}"
             remedy = f"Set minReplicaCount to 1 in {scaler}, or delete it."
-            return Problem(f"KEDA has scaled it down for {scaler}", remedy)
+            return Problem(f"KEDA scaled it down because of {scaler}", remedy)
     return None
 
 
-#: by the kind of a finding's object
+#: the functions that look for context, by the kind of object that a finding is about
 _FINDERS = {
     "Pod": (
         _find_pod_warning,

@@ -1,4 +1,4 @@
-"""The pods that are involved in a problem. Their logs are read, and then shown, so both steps must find the same pods."""
+"""Find the pods involved in a problem. Log collection and reporting share this code, so that they use the same pods."""
 
 from __future__ import annotations
 
@@ -11,34 +11,37 @@ from bevel_tui.diagnosis.rules.dependencies import ROUTES, DependencyGraph, loca
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
 
-#: kinds on the way from an address to its pods
-_PATH = frozenset({"Host", "Ledger", "Service", *ROUTES})
+#: the kinds of objects between an address and its pods
+_PATH_KINDS = frozenset({"Host", "Ledger", "Service", *ROUTES})
 
 
-def find_involved_pods(needs: DependencyGraph, finding: Finding) -> Iterator[tuple[ClusterItem, Pod]]:
-    """Yield the running pods that may know more about a problem: those behind an address or node, and the servers of a client."""
+def find_involved_pods(graph: DependencyGraph, finding: Finding) -> Iterator[tuple[ClusterItem, Pod]]:
+    """Yield the running pods whose logs may explain a problem.
+
+    These are the pods behind a failing address or ledger node, and the servers that a failing client connects to.
+    """
     if finding.kind in {"Host", "Ledger"}:
-        yield from find_pods_behind(needs, finding)
-    cluster = needs.snapshot.cluster(finding.cluster)
+        yield from find_pods_behind(graph, finding)
+    cluster = graph.snapshot.cluster(finding.cluster)
     if cluster is None:
         return
     pods = find_servers(cluster, finding) + find_gateways(cluster, finding) if is_failing_client(finding) else []
-    for dependency in needs.list_ledger_pods(locate_finding(finding)):
-        pods += list_other_programs(cluster, needs.find_pod(dependency) or Pod())
+    for dependency in graph.list_ledger_pods(locate_finding(finding)):
+        pods += list_other_programs(cluster, graph.find_pod(dependency) or Pod())
     yield from ((locate(cluster, "Pod", pod), pod) for pod in pods)
 
 
-def find_pods_behind(needs: DependencyGraph, finding: Finding) -> Iterator[tuple[ClusterItem, Pod]]:
-    """Yield the pods to which an address leads, or in which a ledger node runs. Other nodes of the ledger do not count."""
+def find_pods_behind(graph: DependencyGraph, finding: Finding) -> Iterator[tuple[ClusterItem, Pod]]:
+    """Yield the pods that serve an address or run a ledger node, without following links to other ledger nodes."""
     queue = deque([locate_finding(finding)])
     visited = set(queue)
     while queue:
-        for dependency in needs.of(queue.popleft()):
+        for dependency in graph.of(queue.popleft()):
             if dependency in visited or dependency.kind == "Ledger":
                 continue
             visited.add(dependency)
-            pod = needs.find_pod(dependency)
+            pod = graph.find_pod(dependency)
             if pod:
                 yield dependency, pod
-            elif dependency.kind in _PATH:
+            elif dependency.kind in _PATH_KINDS:
                 queue.append(dependency)

@@ -1,7 +1,8 @@
-"""The possible causes that follow from a network's `Health`, for the search in `root_causes`.
+"""Derive candidate causes from a network's `Health`, for the search in `root_causes`.
 
-The search walks the broken path: the link, its pod with all containers, the pod's volumes, and its machine. A change on the link
-is the first suspect. What running nodes complain about is a consequence, and what is off the path comes last.
+The search follows the broken path: first the link, then its pod and all its containers, the pod's volumes, and its
+machine. A manual change on the link is the prime suspect. Errors reported by running nodes are treated as consequences,
+and anything outside the path comes last.
 """
 
 from __future__ import annotations
@@ -25,88 +26,94 @@ from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import NetworkFacts
 
-#: what running nodes show when they lack their peers
+#: symptoms of a running node that has lost its peers
 _COMPLAINTS = frozenset(
     {"LEDGER-PEERS", "LEDGER-HEIGHT", "LEDGER-BEHIND", "LEDGER-CHECK", "POD-LOG", "POD-CONNECT", "POD-LIVENESS"}
 )
-#: problems that keep nodes apart, although the network between their clusters works
-_SEPARATING = frozenset(
+#: problems that prevent nodes from connecting even though the network between their clusters works
+_CONNECTION_BLOCKERS = frozenset(
     {"NET-POLICY", "CLUSTER-DNS", "LEDGER-GENESIS", "CERT-ADDRESS", "CERT-EXPIRED", "CERT-UNKNOWN", "POD-RESOLVE"}
 )
-#: what a node shows if it does not get enough CPU or memory
+#: symptoms of a node that is short of CPU or memory
 _SLOWNESS = frozenset({HUNG, OUTAGE, ROUNDS, "POD-PROBE", "POD-LIVENESS"})
-#: findings that say which link is broken, but not why
+#: findings that show which link is broken, but not why
 _SYMPTOMS = frozenset(
     {*_SLOWNESS, PARTITION, "LEDGER-BEHIND", "LEDGER-HEIGHT", "LEDGER-PEERS", "LEDGER-REQUESTS", "NET-CLOSED"}
 ) - {ROUNDS}
-#: dependencies between a workload and its problem: ReplicaSet, pod, Kubernetes node
-_FAR = 3
+#: maximum number of dependency hops from a workload to its problem: ReplicaSet, pod, Kubernetes node
+_MAX_HOPS = 3
 
 
 def belongs_to(network: NetworkFacts, finding: Finding) -> bool:
-    """Whether a finding is about a network's namespaces, or about what all networks in its clusters share."""
+    """Return whether a finding concerns a network's namespaces or the shared components of its clusters."""
     is_shared = finding.namespace in {None, "kube-system"} and finding.cluster in network.clusters
     return is_shared or finding.namespace in network.namespaces.get(finding.cluster, ())
 
 
 def is_complaint(finding: Finding) -> bool:
-    """Whether a running node only tells that it lacks the others."""
+    """Return whether a finding only shows that a running node has lost contact with the other nodes."""
     is_from_running_node = finding.kind == "Ledger" or finding.facts.is_from_ready_pod
     return is_from_running_node and (finding.code in _COMPLAINTS or finding.code.endswith("-LEADER"))
 
 
 def is_symptom(finding: Finding) -> bool:
-    """Whether a finding names a broken link without its cause."""
+    """Return whether a finding identifies a broken link but not its cause."""
     return finding.code in _SYMPTOMS or is_timed_out(finding) or is_unreached_pod(finding)
 
 
-def list_ledger_causes(needs: DependencyGraph, findings: Mapping[str, Finding]) -> list[LedgerCauses]:
-    """The search in each network, for findings by id that are linked to their causes already."""
+def list_ledger_causes(graph: DependencyGraph, findings: Mapping[str, Finding]) -> list[LedgerCauses]:
+    """Return a `LedgerCauses` for each network. `findings` is keyed by ID and must already be linked to causes."""
 
     def find_root(finding: Finding) -> Finding:
         cause = findings.get(finding.caused_by or "")
         return find_root(cause) if cause else finding
 
-    return [LedgerCauses(needs, network, findings, find_root) for network in needs.snapshot.networks]
+    return [LedgerCauses(graph, network, findings, find_root) for network in graph.snapshot.networks]
 
 
 class LedgerCauses:
-    """The candidates in one network, the best first. `find_root` follows the causes that are chosen so far."""
+    """Lists the candidate causes in one network, most likely first.
+
+    `find_root` returns a finding's root cause, based on the causes chosen so far.
+    """
 
     def __init__(
         self,
-        needs: DependencyGraph,
+        graph: DependencyGraph,
         network: NetworkFacts,
         findings: Mapping[str, Finding],
         find_root: Callable[[Finding], Finding],
     ) -> None:
         self.network = network
-        self.health = judge_health(needs.snapshot, network)
-        self._needs = needs
+        self.health = judge_health(graph.snapshot, network)
+        self._graph = graph
         self._findings = findings
         self._find_root = find_root
         self.is_interrupted = bool(self.health.stopped or self.find_outage(PARTITION))
-        self.pods = list_path_pods(needs.snapshot, self.health)
+        self.pods = list_path_pods(graph.snapshot, self.health)
 
-    def list_path_causes(self, standing: Sequence[Finding]) -> list[Finding]:
-        """The root causes on the broken path, in the order of the walk. Empty unless the ledger is impaired."""
-        outages = (f for f in standing if f.code in {PARTITION, ROUNDS, OUTAGE} and f.name == self.network.name)
+    def list_path_causes(self, reported: Sequence[Finding]) -> list[Finding]:
+        """Return the root causes on the broken path in search order, or an empty list if the ledger is not impaired."""
+        outages = (f for f in reported if f.code in {PARTITION, ROUNDS, OUTAGE} and f.name == self.network.name)
         on_path = list(outages)
         for broken in sort_links(self.health):
-            on_path += filter(None, [self.find_link_cause(broken, standing)])
-            on_path += (finding for finding in standing if _describes(finding, broken))
-        by_subject = group_pairs((locate_finding(finding), finding) for finding in standing)
+            on_path += filter(None, [self.find_link_cause(broken, reported)])
+            on_path += (finding for finding in reported if _describes(finding, broken))
+        by_subject = group_pairs((locate_finding(finding), finding) for finding in reported)
         for item in (item for path_pod in self.pods for item in path_pod.list_items()):
             on_path += by_subject.get(item, ())
         return list({root.id: root for root in map(self._find_root, on_path)}.values())
 
     def is_unknown_log(self, finding: Finding) -> bool:
-        """Whether a finding only quotes an unrecognized line of a running pod. That is no cause for a broken path."""
+        """Return whether a finding merely quotes an unrecognized log line from a running pod of an impaired ledger.
+
+        Such a line is not accepted as the cause of a broken path.
+        """
         is_own = finding.namespace in self.network.namespaces.get(finding.cluster, ())
         return finding.code == "POD-LOG" and is_own and self.health.is_impaired and lacks_remedy(finding)
 
     def list_affected_pods(self, symptom: Finding) -> list[PathPod]:
-        """The pods on the part of the path that a symptom is about."""
+        """Return the pods on the part of the path that a symptom affects."""
         if symptom.kind == "Pod":
             return [one for one in self.pods if one.item == locate_finding(symptom)]
         if symptom.code in {PARTITION, ROUNDS, OUTAGE}:
@@ -116,14 +123,19 @@ class LedgerCauses:
         return [one for one in self.pods if one.state in ends] + (gateways if symptom.kind == "Host" else [])
 
     def list_shortages(self, symptom: Finding) -> Iterator[Finding]:
-        """The limits and the busy machines that explain a symptom. A node that is starting uses all it gets, so it is left out.
+        """Yield the exhausted resource limits and busy machines that explain a symptom.
 
-        A busy machine is common and slows all its pods down, so it only explains symptoms of slowness, and not the
-        silence of one node while its neighbours respond.
+        Nodes that are still starting are skipped, because high usage is normal for them. Busy machines are common and
+        slow down all of their pods, so they only explain general slowness, not a single unresponsive node among
+        responsive neighbours.
         """
         is_slow = symptom.code in _SLOWNESS and not self.health.strangers
         is_overloaded = is_timed_out(symptom) or symptom.code in {"LEDGER-BEHIND", "LEDGER-REQUESTS"}
-        codes = {AT_LIMIT, BUSY_MACHINE} if is_slow else {AT_LIMIT} if is_overloaded else set()
+        codes: set[str] = set()
+        if is_slow:
+            codes = {AT_LIMIT, BUSY_MACHINE}
+        elif is_overloaded:
+            codes = {AT_LIMIT}
         shortages = {locate_finding(finding): finding for finding in self._findings.values() if finding.code in codes}
         for path_pod in self.list_affected_pods(symptom) if shortages else ():
             if symptom.kind == "Pod" and self._has_responding_neighbour(path_pod):
@@ -132,18 +144,21 @@ class LedgerCauses:
                 yield from (shortages[item] for item in path_pod.list_items() if item in shortages)
 
     def _has_responding_neighbour(self, path_pod: PathPod) -> bool:
-        """Whether another ledger node on a pod's machine responds."""
+        """Return whether another ledger node on the same machine as the pod is responding."""
         cluster = path_pod.cluster
         machine = path_pod.pod.pod_spec.node_name
         states = (state for state in self.health.nodes if state.cluster == cluster.cluster and state.has_answered)
         return any(pod.pod_spec.node_name == machine for state in states for pod in list_node_pods(cluster, state))
 
     def find_outage(self, *codes: str) -> Finding | None:
-        """The finding about the whole network with one of these codes."""
+        """Return the network-wide finding with one of the given codes, if there is one."""
         return next((f for f in self._findings.values() if f.code in codes and f.name == self.network.name), None)
 
     def list_changes(self, finding: Finding) -> Iterator[Finding]:
-        """The changes on the broken link that a finding describes. None while a link nearer to the ledger is broken."""
+        """Yield the manual changes on the broken link that a finding describes.
+
+        Nothing is yielded while a link closer to the ledger is broken.
+        """
         if finding.code == PARTITION:
             yield from self._list_suspects(self._list_cut_off_senders(), self.health.nodes)
         elif finding.code == OUTAGE and self.health.stopped and not self.health.culprits:
@@ -165,33 +180,36 @@ class LedgerCauses:
         return [state for state in self.health.nodes if {state.cluster, state.node.organization} & sources]
 
     def list_errors(self, findings: Iterable[Finding]) -> list[Finding]:
-        """The errors among the findings that belong to this network."""
+        """Return the error-level findings that belong to this network."""
         return [finding for finding in findings if finding.severity == "error" and belongs_to(self.network, finding)]
 
     def list_link_problems(self, finding: Finding) -> Iterator[Finding]:
-        """The errors of the objects between the two ends of the link that a finding describes."""
+        """Yield the errors of objects that lie between the two ends of the link that a finding describes."""
         errors = self.list_errors(self._findings.values())
         for broken in self._list_described_links(finding):
             if broken.far_ends:
-                objects = self._list_lasting_objects((broken.state, *broken.far_ends))
+                objects = self._list_long_lived_objects((broken.state, *broken.far_ends))
                 yield from (error for error in self._list_blamed(errors, objects) if not is_complaint(error))
                 yield from self._list_obstacles(errors, broken.far_ends)
 
-    def _list_lasting_objects(self, states: Sequence[NodeState]) -> list[ClusterItem]:
+    def _list_long_lived_objects(self, states: Sequence[NodeState]) -> list[ClusterItem]:
         node_ids = {state.node.id for state in states}
         steps = [step for step in self.network.steps if step.id in node_ids]
         return [parse_key(step.cluster, key) for step in steps for key in step.renders if not key.startswith("Job/")]
 
-    def _list_suspects(self, programs: Sequence[NodeState], ways: Sequence[NodeState]) -> list[Finding]:
+    def _list_suspects(self, nodes: Sequence[NodeState], destinations: Sequence[NodeState]) -> list[Finding]:
+        """Return the manual changes to `nodes` themselves, and to the network paths to `destinations`."""
         ids = []
-        for state in programs:
-            ids += list_suspects(self._needs.snapshot, state.cluster, state.node.namespace, state.node.release, "node")
-        for state in ways:
-            ids += list_suspects(self._needs.snapshot, state.cluster, state.node.namespace, state.node.release, "way")
+        for state in nodes:
+            ids += list_suspects(self._graph.snapshot, state.cluster, state.node.namespace, state.node.release, "node")
+        for state in destinations:
+            ids += list_suspects(self._graph.snapshot, state.cluster, state.node.namespace, state.node.release, "way")
         return [self._findings[key] for key in ids if key in self._findings]
 
     def find_unreached_pod(self, failure: Finding) -> Finding | None:
-        """The finding about the node behind a failed host, if it answers everybody but its gateway."""
+        """Return the finding about the node behind a failed host, if that node responds but its gateway cannot reach
+        it.
+        """
         for state in self.health.nodes if failure.kind == "Host" else ():
             if failure.name.partition(":")[0] in state.hosts:
                 place = ClusterItem(state.cluster, "Pod", state.node.namespace, state.pod)
@@ -199,17 +217,17 @@ class LedgerCauses:
                 return next((finding for finding in unreached if locate_finding(finding) == place), None)
         return None
 
-    def list_outage_causes(self, outage: Finding, standing: Sequence[Finding]) -> Iterator[Finding]:
-        """The possible root causes of a finding about the whole network, among the `standing` ones and the changes."""
-        own = self.list_errors(standing)
+    def list_outage_causes(self, outage: Finding, reported: Sequence[Finding]) -> Iterator[Finding]:
+        """Yield the possible root causes of a network-wide finding, from `reported` and from the manual changes."""
+        own = self.list_errors(reported)
         obstacles = [self._find_root(finding) for finding in self._list_obstacles(own, self.health.nodes)]
         if outage.code == PARTITION:
             yield from (root for root in obstacles if not is_complaint(root))
             yield from self.list_changes(outage)
             return
-        yield from map(self._find_root, self._list_blamed(standing, [parse_key("", key) for key in outage.blames]))
+        yield from map(self._find_root, self._list_blamed(reported, [parse_key("", key) for key in outage.blames]))
         for broken in self.health.broken_links:
-            if broken.state in self.health.culprits and (cause := self.find_link_cause(broken, standing)):
+            if broken.state in self.health.culprits and (cause := self.find_link_cause(broken, reported)):
                 yield cause
         roots = [self._find_root(finding) for finding in own if is_complaint(finding)]
         yield from filter(self.explains_halt, roots)
@@ -219,7 +237,10 @@ class LedgerCauses:
         yield from (*obstacles, *self.list_changes(outage))
 
     def explains_halt(self, root: Finding) -> bool:
-        """Whether a finding names another reason for missing blocks than waiting validators, such as a block that they refuse."""
+        """Return whether a finding gives a real reason why block production stopped, such as a rejected block.
+
+        Validators that are merely waiting for each other do not count as a reason.
+        """
         if root.code == "LEDGER-HEIGHT":
             return any(map(is_failure, root.evidence))
         if root.code == "POD-LOG":
@@ -227,24 +248,24 @@ class LedgerCauses:
             return (root.cluster, root.namespace, root.name) in validators and any(map(is_error, root.evidence))
         return not is_complaint(root)
 
-    def find_link_cause(self, broken: BrokenLink, standing: Sequence[Finding]) -> Finding | None:
-        """The root cause of a broken link. None if only a complaint describes it, or if it is a normal wait."""
-        candidates = [finding for finding in standing if _describes(finding, broken)]
+    def find_link_cause(self, broken: BrokenLink, reported: Sequence[Finding]) -> Finding | None:
+        """Return the root cause of a broken link, or None if there are only secondary errors or normal waits."""
+        candidates = [finding for finding in reported if _describes(finding, broken)]
         if broken.link in {"pod", "program", "blocks"}:
             workloads = [parse_key(broken.state.cluster, key) for key in broken.state.workloads]
-            candidates += self._list_blamed(standing, workloads)
+            candidates += self._list_blamed(reported, workloads)
         roots = (self._find_root(candidate) for candidate in candidates if candidate.severity == "error")
         return next((root for root in roots if not is_complaint(root)), None)
 
-    def find_link_symptom(self, standing: Sequence[Finding]) -> Finding | None:
-        """The root of the finding about the first broken link, even if it only is a complaint."""
-        described = (f for broken in sort_links(self.health) for f in standing if _describes(f, broken))
+    def find_link_symptom(self, reported: Sequence[Finding]) -> Finding | None:
+        """Return the root cause of the finding about the first broken link, even if it is only a secondary error."""
+        described = (f for broken in sort_links(self.health) for f in reported if _describes(f, broken))
         return next(map(self._find_root, described), None)
 
     def _list_blamed(self, findings: Sequence[Finding], dependencies: list[ClusterItem]) -> list[Finding]:
-        """The problems of workloads and of what they depend on, the closest first."""
-        for _ in range(_FAR):
-            dependencies = list(dict.fromkeys(chain(dependencies, *map(self._needs.of, dependencies))))
+        """Return the findings about the given workloads and their dependencies, closest first."""
+        for _ in range(_MAX_HOPS):
+            dependencies = list(dict.fromkeys(chain(dependencies, *map(self._graph.of, dependencies))))
         by_subject: dict[ClusterItem, Finding] = {}
         for finding in findings:
             for node in list_blamed_nodes(finding):
@@ -255,18 +276,23 @@ class LedgerCauses:
         return [by_subject[one] for one in objects if one in by_subject]
 
     def _list_obstacles(self, errors: Sequence[Finding], states: Sequence[NodeState]) -> Iterator[Finding]:
-        """The errors on the way to these nodes, in the separated clusters if there are any."""
+        """Yield the errors on the path to the given nodes.
+
+        During a partition, only the affected clusters are searched.
+        """
         clusters = {cluster for cut in self.health.cuts for cluster in cut} or set(self.network.clusters)
         places = {endpoint.gateway for endpoint in self.network.endpoints}.union(*(state.hosts for state in states))
-        lost = {one.cluster for one in self._needs.snapshot.clusters if one.access.state == "unreachable"}
+        lost = {one.cluster for one in self._graph.snapshot.clusters if one.access.state == "unreachable"}
         for error in (error for error in errors if error.cluster in clusters):
-            is_on_way = error.kind == "Domain" or not places.isdisjoint({error.name, f"{error.namespace}/{error.name}"})
-            if is_on_way or error.code in _SEPARATING or error.cluster in lost:
+            is_on_path = error.kind == "Domain" or not places.isdisjoint(
+                {error.name, f"{error.namespace}/{error.name}"}
+            )
+            if is_on_path or error.code in _CONNECTION_BLOCKERS or error.cluster in lost:
                 yield error
 
 
 def _describes(finding: Finding, broken: BrokenLink) -> bool:
-    """Whether a finding is about the failed check of a link, or else about the link itself."""
+    """Return whether a finding is about a link's failed check or, if the link has no check, about its node."""
     check = broken.check
     if check is None:
         node = broken.state.node

@@ -1,7 +1,7 @@
 """Decide which logs of running pods (POD-LOG) are relevant to a problem.
 
-If a check fails while all pods are ready, several of them may log warnings or errors. The closest one is reported as the cause, but
-nothing shows that it is the right one.
+If a check fails while all pods are ready, several of them may be logging warnings or errors. The closest pod is
+reported as the cause, although that is only a guess.
 """
 
 from __future__ import annotations
@@ -35,11 +35,11 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 
 #: maximum number of other pods that a finding quotes
-_PODS = 2
-#: the refusal of a certificate by a client is a consequence
+_MAX_QUOTED_PODS = 2
+#: log lines about TLS, except for a client rejecting the certificate, which is only a consequence
 _ABOUT_TLS = LazyRegex(r"(?i)^(?!.*remote error: tls:).*(?:cert|tls|ssl|secret|x509|\bkey|\bpem\b|\bcrt\b)")
-#: By the code of a failed check or of a finding: what a log must mention to explain it. None: an object shows the cause.
-#: A server that presents a certificate runs, so its other complaints are about something else.
+#: What a log must mention to explain a failed check or a finding, by code. None means that the cause is visible on a
+#: Kubernetes object. A server that presents a certificate is running, so its other errors are unrelated.
 _EXPLAINING_LOGS: dict[str, LazyRegex | None] = {
     "route-missing": None,
     "TLS-NAMES": None,
@@ -48,75 +48,87 @@ _EXPLAINING_LOGS: dict[str, LazyRegex | None] = {
 }
 
 
-def is_noise_for(needs: DependencyGraph, candidate: Finding, problem: Finding) -> bool:
-    """Whether a finding about a log does not explain a problem."""
+def is_noise_for(graph: DependencyGraph, candidate: Finding, problem: Finding) -> bool:
+    """Return whether `candidate` is a log finding that is irrelevant to `problem`."""
     if candidate.code != "POD-LOG":
         return False
-    if _is_contradicted(needs, candidate, problem):
+    if _is_contradicted(graph, candidate, problem):
         return True
-    if problem.code == "SVC-LBPEND" and problem.evidence:  # it has a reason of its own
+    if problem.code == "SVC-LBPEND" and problem.evidence:  # the Service already reports a reason
         return all(split_count(line)[1] == 1 for line in candidate.evidence)
     if BY_CODE[problem.code].group == "scheduling":  # an autoscaler warns once for each attempt
         return False
-    is_own_log = locate_finding(candidate) in needs.list_ledger_pods(locate_finding(problem))
-    return not is_own_log and _is_startup_noise(needs.snapshot, candidate)
+    is_own_log = locate_finding(candidate) in graph.list_ledger_pods(locate_finding(problem))
+    return not is_own_log and _is_startup_noise(graph.snapshot, candidate)
 
 
 def _is_startup_noise(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether a running pod has only logged warnings that were not repeated or have ended, as most programs do when they start, and
-    none about a network's object."""
+    """Return whether a running pod's log has only the kind of warnings that are normal at startup.
+
+    These are warnings that occurred once or have stopped, and that do not mention any of a network's objects.
+    """
     cluster = snapshot.cluster(finding.cluster)
     if cluster is None or any(mentions_network(cluster, line) for line in finding.evidence):
         return False
-    return all(is_ended_warning(line, cluster.now) or _is_single_remark(line) for line in finding.evidence)
+    return all(is_ended_warning(line, cluster.now) or _is_one_off_warning(line) for line in finding.evidence)
 
 
-def _is_single_remark(line: str) -> bool:
-    """Whether a line is a single warning, or a single unknown failure without a level. A check's own request is only logged once."""
+def _is_one_off_warning(line: str) -> bool:
+    """Return whether a line is a one-off warning, or a one-off unrecognized failure without a log level.
+
+    A failed request in an access log does not count, because a check's own request is logged only once.
+    """
     if read_level(line) == CALM and is_complaint(line) and split_count(line)[1] == 1:
         return not FAILED_REQUEST.search(line) and not find_remedy(line)
     return is_single_warning(line)
 
 
-def _is_contradicted(needs: DependencyGraph, log: Finding, failure: Finding) -> bool:
-    """Whether a failed check rules out a log: by its code, by not coming as far as this pod, or by reaching a backend that was down."""
+def _is_contradicted(graph: DependencyGraph, log: Finding, failure: Finding) -> bool:
+    """Return whether a failed check rules out a log as its cause.
+
+    It does if its code is unrelated to the log, if its request never got as far as the pod, or if it reached a backend
+    that the log reports as down.
+    """
     code = failure.facts.check_code or failure.code
     if code in _EXPLAINING_LOGS:
         topic = _EXPLAINING_LOGS[code]
         return topic is None or not any(map(topic.search, log.evidence))
-    was_answered = failure.facts.http_status is not None and not is_unreached_backend(failure)
-    if failure.kind == "Ledger" or was_answered:
+    got_response = failure.facts.http_status is not None and not is_unreached_backend(failure)
+    if failure.kind == "Ledger" or got_response:
         return is_about_lost_backend(log)
-    # a gateway accepts connections for a backend that it has lost
-    return failure.code == "NET-CLOSED" and (needs.is_ledger_pod(locate_finding(log)) or is_about_lost_backend(log))
+    # a gateway still accepts connections when its backend is down
+    return failure.code == "NET-CLOSED" and (graph.is_ledger_pod(locate_finding(log)) or is_about_lost_backend(log))
 
 
 def is_about_lost_backend(finding: Finding) -> bool:
-    """Whether a finding quotes a gateway which reports that a backend does not answer."""
+    """Return whether a finding quotes a gateway's report that a backend is not responding."""
     return finding.code == "POD-LOG" and LOST_BACKEND.search(find_main_error(finding.evidence)) is not None
 
 
 def add_other_logs(
-    needs: DependencyGraph, findings: Sequence[Finding], unreported_logs: Iterable[Finding]
+    graph: DependencyGraph, findings: Sequence[Finding], unreported_logs: Iterable[Finding]
 ) -> Iterator[Finding]:
-    """Add the errors in `unreported_logs` (POD-LOG) to the first root cause of their cluster that is a log or a failed check."""
-    gravest_first = sorted(unreported_logs, key=lambda log: (min(map(read_level, log.evidence)), log.id))
-    logs_by_cluster = group_pairs((log.cluster, log) for log in gravest_first)
+    """Yield the findings, with the errors from `unreported_logs` (POD-LOG) added.
+
+    In each cluster, the errors are added to the first root cause that is a log or a failed check.
+    """
+    most_severe_first = sorted(unreported_logs, key=lambda log: (min(map(read_level, log.evidence)), log.id))
+    logs_by_cluster = group_pairs((log.cluster, log) for log in most_severe_first)
     for finding in findings:
-        is_open = finding.caused_by is None and finding.code not in {"NET-PARTITION", "LEDGER-ROUNDS"}
-        is_uncertain = is_open and (finding.code == "POD-LOG" or finding.kind in {"Host", "Ledger"})
+        is_root = finding.caused_by is None and finding.code not in {"NET-PARTITION", "LEDGER-ROUNDS"}
+        is_uncertain = is_root and (finding.code == "POD-LOG" or finding.kind in {"Host", "Ledger"})
         logs = logs_by_cluster.pop(finding.cluster, []) if is_uncertain else []
-        yield _quote_logs(needs, finding, logs, findings) if logs else finding
+        yield _quote_logs(graph, finding, logs, findings) if logs else finding
 
 
-def _quote_logs(needs: DependencyGraph, root: Finding, logs: list[Finding], findings: Sequence[Finding]) -> Finding:
+def _quote_logs(graph: DependencyGraph, root: Finding, logs: list[Finding], findings: Sequence[Finding]) -> Finding:
     problems = [finding for finding in findings if root.id in {finding.id, finding.caused_by}]
     quoted_pods = 0
     for log in logs:
-        if any(_is_contradicted(needs, log, problem) for problem in problems) or _is_startup_noise(needs.snapshot, log):
+        if any(_is_contradicted(graph, log, problem) for problem in problems) or _is_startup_noise(graph.snapshot, log):
             continue
         error = quote(find_main_error(list(filterfalse(is_calm, log.evidence))))
-        if error and quoted_pods < _PODS and not is_repeated_in(split_count(error)[0], root.facts.quotation):
+        if error and quoted_pods < _MAX_QUOTED_PODS and not is_repeated_in(split_count(error)[0], root.facts.quotation):
             root = extend_cause(root, f"Pod {log.name} also reports: {error}", error)
             quoted_pods += 1
     return root

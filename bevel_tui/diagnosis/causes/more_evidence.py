@@ -1,6 +1,6 @@
-"""Add the logs and settings of the components involved to root causes that do not explain themselves.
+"""Attach the logs and settings of the components involved to root causes that have no explanation.
 
-Rules find the remedy for few new faults. A reader often does, given the few lines that the snapshot has kept.
+The rules rarely have a remedy for a new kind of fault, but a person can often work it out from a few log lines.
 """
 
 from __future__ import annotations
@@ -19,75 +19,82 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-#: maximum numbers of root causes that get more evidence, of their consequences that lead to pods, of pods, and of lines of a log
-_ROOTS = 20
-_CONSEQUENCES = 3
-_PODS = 3
-_LINES = 3
-#: codes that say what was changed, or what fails together, but not why it matters
+#: limits on how many root causes get extra evidence, how many of their consequences are searched for pods, how many
+#: pods are shown, and how many lines are quoted per log
+_MAX_ROOTS = 20
+_MAX_CONSEQUENCES = 3
+_MAX_PODS = 3
+_MAX_LINES = 3
+#: codes that show what was changed or what fails together, but not why
 _WITHOUT_REASON = frozenset({"CHANGED", "SHARED"})
 
 
 def add_evidence(snapshot: Snapshot, findings: Sequence[Finding]) -> Iterator[Finding]:
-    """Yield the findings. The first root causes that lack a reason or a remedy have more evidence."""
-    needs = DependencyGraph(snapshot)
-    open_roots = {root.id for root in islice(filter(_is_open_root, findings), _ROOTS)}
+    """Yield the findings, adding evidence to the first root causes that have no reason or no remedy."""
+    graph = DependencyGraph(snapshot)
+    unexplained_roots = {root.id for root in islice(filter(_is_unexplained_root, findings), _MAX_ROOTS)}
     for finding in findings:
-        consequences = islice((each for each in findings if each.caused_by == finding.id), _CONSEQUENCES)
-        lines = _collect_lines(needs, (finding, *consequences)) if finding.id in open_roots else ()
+        consequences = islice((each for each in findings if each.caused_by == finding.id), _MAX_CONSEQUENCES)
+        lines = _collect_lines(graph, (finding, *consequences)) if finding.id in unexplained_roots else ()
         yield finding.model_copy(update={"evidence": (*finding.evidence, *lines)})
 
 
-def _is_open_root(finding: Finding) -> bool:
-    # a check only knows a symptom, so its remedy is general
+def _is_unexplained_root(finding: Finding) -> bool:
+    # a check only detects a symptom, so its remedy is generic
     is_symptom = bool(finding.facts.check_code) and finding.kind in {"Host", "Ledger"}
     return finding.caused_by is None and (lacks_remedy(finding) or finding.code in _WITHOUT_REASON or is_symptom)
 
 
-def _collect_lines(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[str]:
-    """Yield the new lines and the settings of the pods of a root cause, which is the first problem, and of its consequences."""
+def _collect_lines(graph: DependencyGraph, problems: Sequence[Finding]) -> Iterator[str]:
+    """Yield new log lines and settings from the pods involved in `problems`, a root cause followed by its consequences."""
     known_lines = {mask_numbers(line) for line in problems[0].evidence}
     shown_pods = 0
-    for cluster, pod, is_own in _list_pods(needs, problems):
+    for cluster, pod, is_own in _list_pods(graph, problems):
         lines = list(_select_lines(cluster, pod, known_lines, is_own=is_own))
         if lines or is_own:
             yield from lines
             yield from _describe_settings(cluster, pod)
             shown_pods += 1
-        if shown_pods == _PODS:
+        if shown_pods == _MAX_PODS:
             return
 
 
-def _list_pods(needs: DependencyGraph, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Pod, bool]]:
-    """Yield each involved pod once, after its cluster, and with whether it is the pod of a problem itself."""
+def _list_pods(graph: DependencyGraph, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Pod, bool]]:
+    """Yield (cluster, pod, is_own) once for each pod involved.
+
+    `is_own` is true if a problem is about the pod itself.
+    """
     visited_pods: set[ClusterItem] = set()
     for problem in problems:
-        pods = dict(find_involved_pods(needs, problem))
-        own_cluster = needs.snapshot.cluster(problem.cluster)
+        pods = dict(find_involved_pods(graph, problem))
+        own_cluster = graph.snapshot.cluster(problem.cluster)
         own_pod = find_reporting_pod(own_cluster, problem) if own_cluster else None
         if own_pod:
             pods = {ClusterItem(problem.cluster, "Pod", problem.namespace or "", own_pod.name): own_pod, **pods}
         for dependency, pod in pods.items():
-            cluster = needs.snapshot.cluster(dependency.cluster)
+            cluster = graph.snapshot.cluster(dependency.cluster)
             if cluster is not None and dependency not in visited_pods:
                 visited_pods.add(dependency)
                 yield cluster, pod, pod is own_pod
 
 
 def _select_lines(cluster: ClusterSnapshot, pod: Pod, known_lines: set[str], *, is_own: bool) -> Iterator[str]:
-    """Yield the last complaints in each log of a pod that are not known yet. Of a failing pod, any last lines count."""
+    """Yield the last warnings and errors in each of a pod's logs, skipping `known_lines`.
+
+    If the failing pod itself has logged none, yield its last lines instead.
+    """
     for container, log in read_logs(cluster, pod).items():
         lines = {mask_numbers(line): line for line in map(quote, log) if line and not is_probe(line)}
         new_lines = [line for shape, line in lines.items() if shape not in known_lines]
         new_lines = [line for line in new_lines if not is_about_other_namespace(cluster, line)]
         complaints = list(filter(is_complaint, new_lines))
-        for line in (complaints or (new_lines if is_own else []))[-_LINES:]:
+        for line in (complaints or (new_lines if is_own else []))[-_MAX_LINES:]:
             known_lines.add(mask_numbers(line))
             yield f"{pod.name}/{container}: {line}"
 
 
 def _describe_settings(cluster: ClusterSnapshot, pod: Pod) -> Iterator[str]:
-    """Yield a line with the settings that a snapshot keeps: images, limits, and the ids and filters of controllers."""
+    """Yield a line that summarizes a pod's recorded settings: images, limits, and controller IDs and filters."""
     settings = []
     for container in pod.pod_spec.containers:
         if container.image:

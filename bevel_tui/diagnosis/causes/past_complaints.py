@@ -1,8 +1,8 @@
-"""Drop the log lines that no longer describe the present.
+"""Discard log lines that are out of date.
 
-Processes log errors while they start, and a log keeps its errors for minutes after a repair. A known line makes a claim, such as
-"there is no leader", and is dropped if a current measurement contradicts that. An unknown line may be about any link of its
-pod, so it is dropped if it is older than the last proof that the pod worked.
+Processes log errors while they start, and errors remain in a log for minutes after a fix. A recognized line makes a
+specific claim, such as "there is no leader", and is discarded if a current measurement contradicts it. An unrecognized
+line could be about anything, so it is discarded if it predates the latest proof that its pod was working.
 """
 
 from __future__ import annotations
@@ -24,14 +24,18 @@ from bevel_tui.records.findings import Finding, LogClaim
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-#: seconds after which a line is older than the checks, which do not record their time, and than the responses of the nodes
+#: age in seconds at which a log line is assumed to predate the checks (which have no timestamps) and the nodes'
+#: responses
 _BEFORE_CHECKS = 30.0
-_BEFORE_ANSWERS = 60.0
+_BEFORE_RESPONSES = 60.0
 _NO_PEERS = LazyRegex(r"\b0 peers\b")
 
 
 def find_past_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozenset[tuple[str, str]]:
-    """The lines that pods of networks have logged before their last proof, each after ``namespace/pod``."""
+    """Return the outdated log lines of the networks' pods as (``namespace/pod``, line) pairs.
+
+    A line is outdated if it was logged before the latest proof that its pod was working.
+    """
     past_lines: set[tuple[str, str]] = set()
     for key, log in cluster.logs.items():
         namespace, name, _ = key.split("/")
@@ -46,14 +50,17 @@ def find_past_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozenset[t
 
 
 def _list_disproved_lines(health: Health, cluster: ClusterSnapshot, pod: Pod, log: Sequence[str]) -> Iterator[str]:
-    """The proofs are the last block of a chain that has stopped, and for a node that answers: its readiness, its peers, and its
-    answer itself if only the links of other nodes are broken."""
+    """Yield the lines of a pod's log that later evidence contradicts.
+
+    If the chain has stopped, its last block counts as evidence. For a node that responds, so do its readiness, its peer
+    count and, if only other nodes' links are broken, the response itself.
+    """
     proof_ages = list(_list_block_ages(health)) if health.lacks_consensus else []
     for state in health.nodes:
         if (state.node.namespace, state.pod) == (pod.namespace, pod.name) and state.has_answered:
             proof_ages.append(age(cluster, pod.condition("Ready").changed_at))
-            if _is_beside_fault(health, state):
-                proof_ages.append(_BEFORE_ANSWERS)
+            if _is_unaffected_by_fault(health, state):
+                proof_ages.append(_BEFORE_RESPONSES)
             if any(figures.peers for figures in state.figures):
                 yield from filter(_NO_PEERS.search, log)
     yield from _list_older_lines(log, min(proof_ages, default=inf), cluster.now)
@@ -64,13 +71,13 @@ def _list_block_ages(health: Health) -> Iterator[float]:
     return (figures.block_age + LATENESS for figures in all_figures if figures.block_age is not None)
 
 
-def _is_beside_fault(health: Health, state: NodeState) -> bool:
+def _is_unaffected_by_fault(health: Health, state: NodeState) -> bool:
     ends = {end.node for broken in health.broken_links for end in (broken.state, *broken.far_ends)}
     return bool(ends) and state.node not in ends and not (health.stopped or health.is_split)
 
 
 def _list_older_lines(log: Sequence[str], seconds: float, now: float) -> Sequence[str]:
-    """The beginning of a log, up to its first entry within `seconds`. Lines without a time belong to the entry beside them."""
+    """Return the part of a log that is older than `seconds`. Lines without a timestamp belong to the adjacent entry."""
     has_older_entry = False
     for number, line in enumerate(log):
         line_age = find_age(line, now)
@@ -83,7 +90,7 @@ def _list_older_lines(log: Sequence[str], seconds: float, now: float) -> Sequenc
 
 
 class _ClaimingLine(NamedTuple):
-    """The log line on which a finding rests. `age` is in seconds, and None if the line has no timestamp."""
+    """The log line that a finding is based on. `age` is in seconds, or None if the line has no timestamp."""
 
     snapshot: Snapshot
     cluster: ClusterSnapshot
@@ -95,7 +102,7 @@ class _ClaimingLine(NamedTuple):
         return self.age is not None and self.age >= _BEFORE_CHECKS
 
     def has_passed(self, check_id: str) -> bool:
-        """Whether a check has passed for the hosts that the line names, or for all if it names none."""
+        """Return whether a check passed for the hosts mentioned in the line, or for all hosts if it mentions none."""
         hosts = self.finding.blames
         results = [result for result in self.snapshot.checks if result.id == check_id]
         results = [result for result in results if not hosts or f"Host//{split_target(result.target)[0]}" in hosts]
@@ -103,7 +110,7 @@ class _ClaimingLine(NamedTuple):
 
 
 def is_contradicted(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether a finding rests on a known log line whose claim a current measurement disproves."""
+    """Return whether a finding is based on a recognized log line that a current measurement contradicts."""
     cluster = snapshot.cluster(finding.cluster)
     claim = finding.facts.claim
     if cluster is None or claim is None:
@@ -118,7 +125,10 @@ def _has_leaders(line: _ClaimingLine) -> bool:
 
 
 def _has_space(line: _ClaimingLine) -> bool:
-    """Without a measurement, a pod that has become ready since the line was logged can write again."""
+    """Return whether the pod's volumes have free space again.
+
+    If they were not measured, assume that they do if the pod became ready after the line was logged.
+    """
     pod = line.cluster.find("Pod", line.finding.namespace, line.finding.name) or Pod()
     volumes = [line.cluster.measurements.volumes.get(f"{pod.namespace}/{claim}") for claim in list_claim_names(pod)]
     if volumes and all(volumes):
@@ -128,7 +138,11 @@ def _has_space(line: _ClaimingLine) -> bool:
 
 
 def _resolves_name(line: _ClaimingLine) -> bool:
-    """Pods may use other name servers than this machine, and some nodes only resolve names at startup."""
+    """Return whether the hostname resolves now and no check has failed.
+
+    A successful lookup is not enough, because pods may use different DNS servers than this machine, and some nodes only
+    resolve names at startup.
+    """
     has_failed_check = any(result.status == "failed" for result in line.snapshot.checks)
     return line.is_older_than_checks and not has_failed_check and line.has_passed("dns-resolves")
 

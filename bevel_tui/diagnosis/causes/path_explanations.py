@@ -1,4 +1,4 @@
-"""Complete the root causes on a broken path: name the ledger node, and say what was ruled out where nothing explains a link."""
+"""Add detail to the root causes on a broken path: the ledger node's name and, if unexplained, what was ruled out."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
-#: the most unknown log messages that a finding quotes
+#: maximum number of unrecognized log messages that a finding quotes
 _QUOTED_LOGS = 4
 _CHECK_KUBE_PROXY = (
     " The gateway's pods are ready, so also check that kube-proxy (or the network plugin that replaces it) is running on "
@@ -24,7 +24,10 @@ _CHECK_KUBE_PROXY = (
 
 
 def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: Sequence[Finding]) -> list[Finding]:
-    """Return the findings in their order. A network's first unexplained link quotes the unknown logs among the `candidates`."""
+    """Return the findings in the same order, with detail added to the root causes on broken paths.
+
+    The unrecognized logs among `candidates` become evidence for the first unexplained link of each network.
+    """
     by_id = {finding.id: finding for finding in findings}
     for ledger in list_ledger_causes(DependencyGraph(snapshot), by_id):
         logs = [log for log in candidates if ledger.is_unknown_log(log)]
@@ -38,7 +41,7 @@ def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: S
 
 
 def _add_node_facts(ledger: LedgerCauses, root: Finding) -> Finding:
-    """Rules about pods know neither the name of the ledger node nor the state of the other nodes."""
+    """Add what the pod rules cannot know: the ledger node's name, and advice that depends on the other nodes."""
     path_pod = next((one for one in ledger.pods if one.item == locate_finding(root)), None)
     if path_pod is None or path_pod.state is None:
         return root
@@ -69,7 +72,9 @@ def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
 
 
 def _examine_pods(pods: Sequence[PathPod]) -> Iterator[tuple[str, bool | None]]:
-    """Yield each suspect with True if it is fine for all pods, False if it is not, and None if it was not measured."""
+    """Yield each possible cause with True if it is ruled out for all pods, False if not, or None if it was not
+    measured.
+    """
     for resource, label in (("cpu", "CPU"), ("memory", "memory")):
         shares = [share for one in pods for share in list_limit_shares(one, resource)]
         outcomes = [None if share.share is None else not share.is_exhausted for share in shares]

@@ -1,10 +1,10 @@
 """Decide which findings are root causes, and which are their consequences.
 
-Every finding belongs to an object, a host, a release or a cluster. Causes are only searched along known dependencies:
-a pod depends on its claims and its node, a missing Secret on the Job that creates it, a Job on its pods, a host on
-the Service and pods behind it, and a release on those before it in the plan. The closest dependency with a problem of
-its own is the cause. Where objects show none, the broken links of a ledger are (`ledger_causes`). Each finding gets its
-cause once.
+Every finding belongs to an object, a host, a release or a cluster. The search for causes only follows known
+dependencies: a pod depends on its claims and its node, a missing Secret on the Job that creates it, a Job on its pods,
+a host on the Service and pods behind it, and a release on those before it in the plan. The cause is the closest
+dependency that has a problem of its own. If no object shows a problem, the ledger's broken links are considered instead
+(see `ledger_causes`). Each finding is assigned a cause only once.
 """
 
 from __future__ import annotations
@@ -35,35 +35,37 @@ from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 
-#: maximum number of dependencies between a problem and its cause
-_FAR = 12
-#: groups with messages of a registry, a script or the API server, which a node's state does not explain
+#: maximum number of dependency hops between a problem and its cause
+_MAX_HOPS = 12
+#: groups of errors from a registry, a script or the API server, which the state of a Kubernetes node cannot explain
 _NODE_INDEPENDENT_GROUPS = {"images", "configuration", "vault", "scripts"}
-#: exceptions: connections that fail if the node has no network
-_CUT_OFF = {"POD-IMG-TIMEOUT", "VLT-NET", "POD-EGRESS", "POD-CONNECT", "POD-RESOLVE"}
+#: exceptions to the above: connections that fail if the node has no network
+_CONNECTION_FAILURES = {"POD-IMG-TIMEOUT", "VLT-NET", "POD-EGRESS", "POD-CONNECT", "POD-RESOLVE"}
 GRAVITY = {"error": 0, "warning": 1, "info": 2}
-#: the findings about a whole network, and about links of nodes whose objects are all in order
-_OF_NETWORKS = frozenset({PARTITION, ROUNDS, OUTAGE})
-_OF_LINKS = frozenset({"LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
-#: high usage, which only explains a symptom that has no other cause
+#: codes about a whole network, and codes about a broken link on a node whose objects are all healthy
+_NETWORK_CODES = frozenset({PARTITION, ROUNDS, OUTAGE})
+_LINK_CODES = frozenset({"LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
+#: high resource usage, which is only blamed for a symptom that has no other cause
 _SHORTAGES = frozenset({AT_LIMIT, BUSY_MACHINE})
-#: what Kubernetes and the pod's own log say about a program that hangs
+#: how a hung process shows up in Kubernetes and in the pod's own log
 _SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT", "POD-STALLED"})
-#: number of characters from which the last clause of a message shows that another finding repeats it
-_CLAUSE = 15
-#: deliberate changes by users, which have no cause
+#: minimum length of a message's last clause for it to count as repeated in another finding
+_MIN_CLAUSE_LENGTH = 15
+#: deliberate changes by users, which have no further cause
 BY_HAND = ONLY_AS_CAUSE | {"GW-CONFLICT", "JOB-SUSPENDED", "NET-POLICY", "NODE-CORDONED", "WL-ZERO"}
-#: kinds of objects whose problems a finding of last resort may explain
-_EXPLAINED = frozenset(
+#: kinds of objects whose problems may be explained by a last-resort finding
+_LAST_RESORT_KINDS = frozenset(
     {"Certificate", "Domain", "HelmRelease", "Host", "Ingress", "Ledger", "PersistentVolumeClaim", "Pod", "Service"}
 )
 
 
 def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
-    """Connect findings with their causes, and put each root cause before its consequences. Normal waits without a
-    cause are left out."""
-    needs = DependencyGraph(snapshot)
-    search = _CauseSearch(needs, _select_present(needs, found))
+    """Link findings to their causes, and order each root cause before its consequences.
+
+    Normal waits are omitted unless a problem causes them.
+    """
+    graph = DependencyGraph(snapshot)
+    search = _CauseSearch(graph, _select_current(graph, found))
     search.choose_causes()
     reported = {}
     for finding in search.list_reported():
@@ -72,19 +74,20 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
         reported[finding.id] = finding.model_copy(update=links)
     unreported = (finding for finding in search.findings.values() if finding.id not in reported)
     logs = [finding for finding in unreported if finding.code == "POD-LOG" and finding.severity != "info"]
-    ordered_findings = tuple(order_findings(needs, _raise_warnings(_inherit_remedies(reported))))
-    return Diagnosis(findings=tuple(add_other_logs(needs, ordered_findings, logs)))
+    ordered_findings = tuple(order_findings(graph, _escalate_warnings(_inherit_remedies(reported))))
+    return Diagnosis(findings=tuple(add_other_logs(graph, ordered_findings, logs)))
 
 
-def _select_present(needs: DependencyGraph, found: Iterable[Finding]) -> dict[str, Finding]:
-    """The findings by id, without contradicted log lines, and without unknown ones while a path is broken.
+def _select_current(graph: DependencyGraph, found: Iterable[Finding]) -> dict[str, Finding]:
+    """Return the findings that still apply, by ID.
 
-    A hang that is only inferred yields to any other problem of its pod.
+    This drops contradicted log lines, unrecognized log lines while a path is broken, and a suspected hang if its pod
+    has a more specific problem.
     """
-    ledgers = list_ledger_causes(needs, {})
+    ledgers = list_ledger_causes(graph, {})
     present: dict[str, Finding] = {}
     for finding in found:
-        if not is_contradicted(needs.snapshot, finding) and not any(one.is_unknown_log(finding) for one in ledgers):
+        if not is_contradicted(graph.snapshot, finding) and not any(one.is_unknown_log(finding) for one in ledgers):
             present.setdefault(finding.id, finding)
     vague = {HUNG, "POD-LOG", *_SHORTAGES, *UNNAMED}
     explained = {locate_finding(f) for f in present.values() if f.code not in vague and f.severity != "info"}
@@ -96,34 +99,40 @@ def _select_present(needs: DependencyGraph, found: Iterable[Finding]) -> dict[st
 
 
 class _CauseSearch:
-    """`causes` has the id of each finding's cause."""
+    """Chooses a cause for each finding. `causes` maps a finding's ID to the ID of its cause."""
 
-    def __init__(self, needs: DependencyGraph, findings: dict[str, Finding]) -> None:
+    def __init__(self, graph: DependencyGraph, findings: dict[str, Finding]) -> None:
         self.findings = findings
-        self._needs = needs
+        self._graph = graph
         self.causes: dict[str, str] = {}
         self._ranked = sorted(findings.values(), key=lambda f: (rank_as_cause(f.code), GRAVITY[f.severity], f.id))
         self._has_last_resort = any(finding.code in LAST_RESORT for finding in self._ranked)
-        self._ledgers = [LedgerCauses(needs, network, findings, self._find_root) for network in needs.snapshot.networks]
+        self._ledgers = [LedgerCauses(graph, network, findings, self._find_root) for network in graph.snapshot.networks]
         self._by_subject: dict[ClusterItem, list[Finding]] = {}
         for finding in self._ranked:
-            if finding.code not in _OF_NETWORKS | _SHORTAGES and not is_unreached_pod(finding):
+            if finding.code not in _NETWORK_CODES | _SHORTAGES and not is_unreached_pod(finding):
                 for subject in (locate_finding(finding), *list_blamed_nodes(finding)):
                     self._by_subject.setdefault(subject, []).append(finding)
         self._redundant: set[str] = set()
 
     def choose_causes(self) -> None:
-        """An outage needs the root causes of the objects, and a complaint without another cause needs the outage."""
+        """Fill in `causes`: first for objects, then for outages, and finally for secondary errors and symptoms.
+
+        The order matters, because an outage is explained by the objects' root causes and in turn explains secondary
+        errors.
+        """
         for finding in self._ranked:
             self._choose(finding, self._list_nearest(finding))
         self._redundant = {f.id for f in self._ranked if f.code in UNNAMED and self._repeats_other_finding(f)}
-        standing = [finding for finding in self.list_reported() if finding.code not in _OF_NETWORKS]
+        current = [finding for finding in self.list_reported() if finding.code not in _NETWORK_CODES]
         for ledger in self._ledgers:
-            self._explain_complaints(ledger, standing, self._explain_outage(ledger, standing))
+            self._explain_complaints(ledger, current, self._explain_outage(ledger, current))
             self._explain_symptoms(ledger)
 
     def _explain_symptoms(self, ledger: LedgerCauses) -> None:
-        """Look at the measurements for each link that is still unexplained. All closed ports of a gateway are one fault."""
+        """Look for resource shortages on links that are still unexplained, and treat a gateway's closed ports as one
+        fault.
+        """
         reported = self.list_reported() if ledger.health.is_impaired else []
         for root in ledger.list_path_causes(reported):
             self._choose(root, ledger.list_shortages(root))
@@ -131,25 +140,28 @@ class _CauseSearch:
                 if (other.code, other.cluster) == (root.code, root.cluster) and other.id not in self.causes:
                     self._choose(other, [root])
 
-    def _explain_outage(self, ledger: LedgerCauses, standing: list[Finding]) -> Finding | None:
-        """Choose the cause of a network's outage or partition, and return that finding if it is to be reported."""
+    def _explain_outage(self, ledger: LedgerCauses, current: list[Finding]) -> Finding | None:
+        """Choose the cause of a network's outage or partition, and return the outage finding if it should be reported."""
         outage = ledger.find_outage(PARTITION, OUTAGE)
         if outage is None:
             return None
-        if outage.code == OUTAGE and not ledger.health.stopped and ledger.list_errors(standing):
-            self._redundant.add(outage.id)  # it only stands in for a broken link that is not reported yet
+        if outage.code == OUTAGE and not ledger.health.stopped and ledger.list_errors(current):
+            self._redundant.add(outage.id)  # it is only a placeholder for a broken link that has no finding yet
             return None
-        self._choose(outage, ledger.list_outage_causes(outage, standing))
+        self._choose(outage, ledger.list_outage_causes(outage, current))
         return outage
 
-    def _explain_complaints(self, ledger: LedgerCauses, standing: list[Finding], outage: Finding | None) -> None:
-        """A link that the ledger can do without does not explain a log that has consequences of its own."""
-        links = (ledger.find_link_cause(broken, standing) for broken in ledger.health.broken_links)
-        cause = outage or next(filter(None, links), None) or ledger.find_link_symptom(standing)
+    def _explain_complaints(self, ledger: LedgerCauses, current: list[Finding], outage: Finding | None) -> None:
+        """Attribute the unexplained secondary errors of running nodes to the outage, or else to a broken link.
+
+        If there is no outage, a finding that has consequences of its own remains a root cause.
+        """
+        links = (ledger.find_link_cause(broken, current) for broken in ledger.health.broken_links)
+        cause = outage or next(filter(None, links), None) or ledger.find_link_symptom(current)
         if cause is None:
             return
         settled = {*self.causes, *(() if outage else self.causes.values())}
-        for finding in filter(is_complaint, standing):
+        for finding in filter(is_complaint, current):
             if finding.id not in settled and belongs_to(ledger.network, finding):
                 self._choose(finding, [cause])
 
@@ -159,7 +171,7 @@ class _CauseSearch:
             self.causes[finding.id] = cause.id
 
     def _list_chain(self, finding: Finding) -> Iterator[Finding]:
-        """The finding, its cause, the cause of that, and so on."""
+        """Yield a finding, followed by its chain of causes up to the root."""
         yield finding
         while finding.id in self.causes:
             finding = self.findings[self.causes[finding.id]]
@@ -172,33 +184,37 @@ class _CauseSearch:
         return [finding, *(one for one in self._list_chain(finding) if one.id not in self._redundant)][-1]
 
     def find_reported_cause(self, finding: Finding) -> str | None:
-        """The id of the closest cause that does not only repeat another finding."""
+        """Return the ID of the closest cause that is not a duplicate of another finding."""
         return next((f.id for f in self._list_chain(finding) if f is not finding and f.id not in self._redundant), None)
 
     def list_reported(self) -> list[Finding]:
-        """The findings without repetitions, normal waits, and those that only count as causes and explain nothing."""
+        """Return the findings to report, omitting duplicates, normal waits and cause-only findings that explain
+        nothing.
+        """
         problems = [f for f in self.findings.values() if any(one.severity != "info" for one in self._list_chain(f))]
         kept = [finding for finding in problems if finding.id not in self._redundant]
         followed = set(map(self.find_reported_cause, kept))
-        return [f for f in kept if f.id in followed or not _is_only_a_cause(self._needs.snapshot, f)]
+        return [f for f in kept if f.id in followed or not _is_only_a_cause(self._graph.snapshot, f)]
 
     def _repeats_other_finding(self, finding: Finding) -> bool:
-        """Whether a finding with the cluster's own message repeats the finding of a specific rule."""
+        """Return whether a generic finding, which quotes the cluster's own message, duplicates a more specific one."""
         neighbours = self._by_subject[locate_finding(finding)]
         return finding.id in self.causes or any(neighbour.code not in UNNAMED for neighbour in neighbours)
 
     def _list_nearest(self, finding: Finding) -> Iterator[Finding]:
-        """The candidates among the objects: clear problems, changes on a broken link, and last the logs and guesses."""
+        """Yield a finding's candidate causes: definite problems first, then changes on a broken link, then logs and
+        guesses.
+        """
         neighbours = self._by_subject.get(locate_finding(finding), ())
         hangs = [one for one in neighbours if one.code == HUNG and finding.code in _SIGNS_OF_HANG]
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
-        if finding.code == "WL-ZERO":  # the same hand may have changed other fields of the workload
+        if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
             yield from (one for one in neighbours if one.code == "CHANGED")
-        elif finding.code in _OF_LINKS:
+        elif finding.code in _LINK_CODES:
             yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))
             yield from changes
-        elif finding.code not in {*BY_HAND, *_OF_NETWORKS, "EXPOSED"} and not is_unreached_pod(finding):
-            yield from self._search(finding, is_last=False)
+        elif finding.code not in {*BY_HAND, *_NETWORK_CODES, "EXPOSED"} and not is_unreached_pod(finding):
+            yield from self._search(finding, is_last_resort=False)
             yield from changes
             yield from hangs
             yield from self._list_last_resorts(finding)
@@ -206,24 +222,30 @@ class _CauseSearch:
             yield from hangs
 
     def _list_last_resorts(self, finding: Finding) -> Iterator[Finding]:
-        """A gateway that logs the loss of a node which answers is a witness. If it has lost all nodes, it is the suspect."""
+        """Yield the last-resort causes of a finding.
+
+        If a gateway logs that it lost a node that is in fact responding, the node's finding ranks before the gateway's
+        log, unless the gateway has lost all of its nodes.
+        """
         pods = [pod for ledger in self._ledgers if (pod := ledger.find_unreached_pod(finding))]
-        pods = [] if has_silent_gateway(self._needs.snapshot, finding) else pods
+        pods = [] if has_silent_gateway(self._graph.snapshot, finding) else pods
         if self._has_last_resort and _may_have_last_resort(finding):
-            for candidate in self._search(finding, is_last=True):
+            for candidate in self._search(finding, is_last_resort=True):
                 if candidate.facts.is_guess or is_about_lost_backend(candidate):
                     yield from pods
                 yield candidate
         yield from pods
 
-    def _search(self, finding: Finding, *, is_last: bool) -> Iterator[Finding]:
-        """The possible causes among the findings of last resort, or among all others, the closest first."""
+    def _search(self, finding: Finding, *, is_last_resort: bool) -> Iterator[Finding]:
+        """Yield the possible causes, closest first: last-resort findings if `is_last_resort` is set, otherwise the
+        rest.
+        """
         here = locate_finding(finding)
         for candidate in self._by_subject[here]:
-            if (candidate.code in LAST_RESORT) == is_last and _can_explain_own_object(candidate, finding):
+            if (candidate.code in LAST_RESORT) == is_last_resort and _can_explain_own_object(candidate, finding):
                 yield candidate
         is_in_outage = self._is_outage_complaint(finding)
-        for dependency in _walk_dependencies(self._needs, finding):
+        for dependency in _walk_dependencies(self._graph, finding):
             for candidate in self._by_subject.get(dependency, ()):
                 if (
                     candidate.kind == "Ledger"
@@ -231,50 +253,56 @@ class _CauseSearch:
                     and (is_in_outage or self._is_mere_halt(candidate))
                 ):
                     continue
-                if (candidate.code in LAST_RESORT) == is_last and _can_explain(self._needs, candidate, finding):
+                if (candidate.code in LAST_RESORT) == is_last_resort and _can_explain(self._graph, candidate, finding):
                     yield candidate
 
     def _is_mere_halt(self, finding: Finding) -> bool:
-        """Whether a check has only seen that a node gets no blocks, which `Health` describes better."""
+        """Return whether a check only found that a node receives no blocks, which `Health` describes better."""
         impaired = (one for one in self._ledgers if one.health.is_impaired and belongs_to(one.network, finding))
         return finding.code == "LEDGER-HEIGHT" and any(not ledger.explains_halt(finding) for ledger in impaired)
 
     def _is_outage_complaint(self, finding: Finding) -> bool:
-        """In an outage, every node lacks the same blocks, and none of them is the cause for another."""
+        """Return whether a finding is a secondary error during an outage.
+
+        During an outage all nodes are missing the same blocks, so no node is the cause of another's problem.
+        """
         interrupted = (ledger.network for ledger in self._ledgers if ledger.is_interrupted)
         return is_complaint(finding) and any(belongs_to(network, finding) for network in interrupted)
 
 
 def _may_have_last_resort(finding: Finding) -> bool:
     names_server = finding.kind == "Job" and any(key.startswith("Service/") for key in finding.blames)
-    return finding.kind in _EXPLAINED or finding.code == "NODE-UNINIT" or names_server
+    return finding.kind in _LAST_RESORT_KINDS or finding.code == "NODE-UNINIT" or names_server
 
 
-def _walk_dependencies(needs: DependencyGraph, finding: Finding) -> Iterator[ClusterItem]:
-    """What a finding's object depends on, the closest first. Other nodes do not cause a wrong genesis block."""
-    ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in _CUT_OFF
-    first = needs.list_nearest(finding)
+def _walk_dependencies(graph: DependencyGraph, finding: Finding) -> Iterator[ClusterItem]:
+    """Yield the dependencies of a finding's object, closest first.
+
+    For a wrong genesis block, other ledger nodes are skipped because they cannot be the cause.
+    """
+    ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in _CONNECTION_FAILURES
+    first = graph.list_nearest(finding)
     if finding.code == "LEDGER-GENESIS":
         first = takewhile(lambda dependency: dependency.kind != "Ledger", first)
     queue = deque((dependency, 1) for dependency in first)
     visited = {locate_finding(finding)}
     while queue:
-        dependency, far = queue.popleft()
+        dependency, hops = queue.popleft()
         if dependency in visited or (dependency.kind == "Node" and ignores_nodes):
             continue
         visited.add(dependency)
         yield dependency
-        if far < _FAR:
-            queue.extend((further, far + 1) for further in needs.of(dependency))
+        if hops < _MAX_HOPS:
+            queue.extend((further, hops + 1) for further in graph.of(dependency))
 
 
 def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether a finding is only reported if it explains another one, like those about the cluster's own programs."""
-    if finding.code == "CHANGED" and finding.facts.is_image_changed:  # a deployment would change the image back
+    """Return whether a finding is reported only if it explains another, as with those about cluster add-ons."""
+    if finding.code == "CHANGED" and finding.facts.is_image_changed:  # a deployment would revert the image
         return False
     if finding.code in ONLY_AS_CAUSE or finding.code == ROUNDS or is_unreached_pod(finding):
         return True
-    # a Kustomization belongs to a network, whose releases show no sign of its failure
+    # a failed Kustomization affects a network, but the network's releases show no sign of it
     if not is_possible_cause(finding) or BY_CODE[finding.code].group == "cluster" or finding.kind == "Kustomization":
         return False
     cluster = snapshot.cluster(finding.cluster)
@@ -282,9 +310,9 @@ def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
 
 
 def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
-    """Give an error in a controller's log the remedy of its consequence, if the controller has also reported it there.
+    """Copy a consequence's remedy to the controller log that caused it, if both quote the same error.
 
-    The rule for the waiting object knows more messages, because it knows who has written them.
+    The rule for the waiting object recognizes more messages, because it knows which controller wrote them.
     """
     inherited = dict(findings_by_id)
     for finding in findings_by_id.values():
@@ -292,25 +320,31 @@ def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
         if cause is None or cause.code != "POD-LOG" or not lacks_remedy(cause) or lacks_remedy(finding):
             continue
         last_clause = split_count(cause.facts.quotation)[0].rpartition(": ")[2]
-        if len(last_clause) >= _CLAUSE and last_clause in " ".join((finding.facts.quotation, *finding.evidence)):
+        if len(last_clause) >= _MIN_CLAUSE_LENGTH and last_clause in " ".join(
+            (finding.facts.quotation, *finding.evidence)
+        ):
             inherited[cause.id] = replace_remedy(cause, get_advice(finding))
     return inherited
 
 
-def _raise_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
+def _escalate_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
     """Turn warnings into errors if they cause an error."""
-    grave = set()
+    error_causes = set()
     for finding in findings_by_id.values():
         cause = finding.caused_by if finding.severity == "error" else None
-        while cause in findings_by_id and cause not in grave:
-            grave.add(cause)
+        while cause in findings_by_id and cause not in error_causes:
+            error_causes.add(cause)
             cause = findings_by_id[cause].caused_by
-    warnings = (findings_by_id[key] for key in grave if findings_by_id[key].severity == "warning")
+    warnings = (findings_by_id[key] for key in error_causes if findings_by_id[key].severity == "warning")
     return findings_by_id | {finding.id: finding.model_copy(update={"severity": "error"}) for finding in warnings}
 
 
 def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether all hosts of the gateway fail alike, or the gateway serves others and this one has a wrong certificate."""
+    """Return whether guesses can be ruled out as the cause of a host's failure.
+
+    They can if all of the gateway's hosts fail in the same way, or if this host has the wrong certificate while others
+    work.
+    """
     serving_clusters = {
         check.cluster for check in snapshot.checks if (check.id, check.status) == ("tls-handshake", "ok")
     }
@@ -322,63 +356,69 @@ def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
     if finding.code == HUNG and candidate.code in _SIGNS_OF_HANG:
         return False
     if candidate.facts.is_guess and finding.facts.tls_secret:
-        return False  # the Secret itself shows that problem
+        return False  # the problem is visible on the Secret itself
     return rank_as_cause(candidate.code) < rank_as_cause(finding.code)
 
 
-def _can_explain(needs: DependencyGraph, candidate: Finding, finding: Finding) -> bool:
-    """Whether a problem of another object can be the cause. Between two ledgers the cause must have a lower or equal
-    layer. A wrong genesis block only affects its own node."""
-    # everything depends on its cluster, but a warning about this machine's access breaks nothing there
+def _can_explain(graph: DependencyGraph, candidate: Finding, finding: Finding) -> bool:
+    """Return whether `candidate`, a problem of another object, can be the cause of `finding`.
+
+    Between two ledger findings, the cause must have the same or a lower rank. A wrong genesis block only affects its
+    own node.
+    """
+    # everything depends on its cluster, but a warning about this machine's access cannot break anything in it
     if candidate.severity != "error" and BY_CODE[candidate.code].group == "access":
         return False
     if {candidate.kind, finding.kind} == {"Ledger"}:
         return rank_as_cause(candidate.code) <= rank_as_cause(finding.code) and candidate.code != "LEDGER-GENESIS"
-    if candidate.facts.is_guess and _rules_out_guesses(needs.snapshot, finding):
+    if candidate.facts.is_guess and _rules_out_guesses(graph.snapshot, finding):
         return False
-    return not _is_ruled_out(candidate, finding) and not is_noise_for(needs, candidate, finding)
+    return not _is_ruled_out(candidate, finding) and not is_noise_for(graph, candidate, finding)
 
 
 def _is_ruled_out(candidate: Finding, finding: Finding) -> bool:
-    if candidate.code == "DNS-NOEXT":  # the node or its gateway has answered, so its name resolves
+    if candidate.code == "DNS-NOEXT":  # the node or its gateway responded, so the name resolves
         return finding.kind == "Ledger" or finding.code in CONNECTED
-    if candidate.code == "ING-IGNORED":  # a gateway without the route still accepts connections, and answers with 404
+    if candidate.code == "ING-IGNORED":  # a gateway without the route still accepts connections and returns 404
         return is_unreached_backend(finding) or is_timed_out(finding)
     if candidate.facts.claim == "no-leader" and finding.code == "NET-CLOSED":
-        return True  # the connection has not come as far as a node
+        return True  # the connection never reached a node
     if candidate.code == "SVC-NOTRAFFIC":
         return not is_unreached_address(finding)
     if candidate.code == "POD-LOG" and finding.facts.check_code == "external-dns-error":
-        return True  # the check has read the same log, and knows the remedy
+        return True  # the check read the same log and has a remedy
     is_own_pod = candidate.facts.is_from_ready_pod and candidate.namespace == finding.namespace
     return is_own_pod and finding.code in {"SVC-NOEP", "SVC-SELECTOR"}  # a ready pod is an endpoint, whatever it logs
 
 
-def order_findings(needs: DependencyGraph, findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
+def order_findings(graph: DependencyGraph, findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
     """Yield each root cause, followed by its consequences."""
-    standing = list(findings_by_id.values())
-    on_paths = [root.id for one in list_ledger_causes(needs, findings_by_id) for root in one.list_path_causes(standing)]
-    under: dict[str | None, list[Finding]] = {}
+    current = list(findings_by_id.values())
+    on_paths = [root.id for one in list_ledger_causes(graph, findings_by_id) for root in one.list_path_causes(current)]
+    children: dict[str | None, list[Finding]] = {}
     for finding in findings_by_id.values():
         parent = finding.caused_by if finding.caused_by in findings_by_id else None
-        under.setdefault(parent, []).append(finding if parent else finding.model_copy(update={"caused_by": None}))
+        children.setdefault(parent, []).append(finding if parent else finding.model_copy(update={"caused_by": None}))
 
     def weight(finding: Finding) -> int:
-        return 1 + sum(weight(consequence) for consequence in under.get(finding.id, ()))
+        return 1 + sum(weight(consequence) for consequence in children.get(finding.id, ()))
 
     def rank_root(finding: Finding) -> tuple[int, int, bool, int, int, str]:
-        """In the order of the broken paths. The others follow by severity: first inaccessible clusters, then causes with consequences."""
+        """Sort roots by their position on a broken path, then by severity.
+
+        Within a severity, inaccessible clusters come first, followed by causes that have consequences.
+        """
         position = on_paths.index(finding.id) if finding.id in on_paths else len(on_paths)
         depth = rank_as_cause(finding.code)
         size = weight(finding)
         return position, GRAVITY[finding.severity], depth > 0 and size == 1, depth, -size, finding.id
 
     def rank_consequence(finding: Finding) -> tuple[int, bool, int, str]:
-        """By severity. Then an outage is first."""
+        """Sort consequences by severity, with outages first within each severity."""
         return GRAVITY[finding.severity], finding.code not in {OUTAGE, PARTITION}, -weight(finding), finding.id
 
     def walk(parent: str | None) -> Iterator[Finding]:
-        for finding in sorted(under.get(parent, ()), key=rank_root if parent is None else rank_consequence):
+        for finding in sorted(children.get(parent, ()), key=rank_root if parent is None else rank_consequence):
             yield finding
             yield from walk(finding.id)
 

@@ -1,6 +1,6 @@
-"""Quote what the server of a failing client logs, because a client is often only told that its request has failed.
+"""Quote the server's log when a client fails, because the client often only learns that its request failed.
 
-A webhook is a server of the API server, and a storage driver is one of the kubelet.
+Webhooks (called by the API server) and storage drivers (called by the kubelet) also count as servers.
 """
 
 from __future__ import annotations
@@ -53,24 +53,27 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: a log line, after the key of its log (``namespace/pod/container``)
+#: the key of a log (``namespace/pod/container``) and one of its lines
 LoggedLine = tuple[str, str]
 
-#: codes of clients that do not reach their server
+#: codes for clients that cannot reach their server
 _UNREACHED = frozenset({"POD-CONNECT", "VLT-NET"})
-#: codes of pods whose volume a storage driver cannot provide
+#: codes for pods whose volume the storage driver cannot provide
 _VOLUME_FAILURES = frozenset({"MOUNT-FAIL", "POD-ATTACH"})
 _QUOTED_NAME = LazyRegex(r"(?i)['\"\[]([a-z][\w.-]{3,})['\"\]/]")
-#: seconds before the end of a client, and after it, in which a server's entry may be about its last request
-_BEFORE = 10
-_AFTER = 2
-#: the error of a request, which GoQuorum logs at a low level
+#: seconds before and after a client exits in which a server's log entry may refer to the client's last request
+_SECONDS_BEFORE_EXIT = 10
+_SECONDS_AFTER_EXIT = 2
+#: a request error, which GoQuorum logs at a low level
 _ERROR_FIELD = LazyRegex(r"\berr(?:or)?=(?!nil|<nil>|null)")
 
 
 def add_server_errors(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
-    """Blame the Services of a client that has no error of its own, and those that cannot answer it. Add the errors of their
-    pods, or of the storage driver, to the other failures."""
+    """Yield the findings, each extended with what is known about the server side.
+
+    A client's Services are blamed if they are down, or if the client logged no error of its own. For other failures,
+    errors from the server's pods or from the storage driver are quoted.
+    """
     for finding in findings:
         if finding.code in _VOLUME_FAILURES:
             yield _add_driver_error(snapshot, finding)
@@ -96,29 +99,35 @@ def _list_blamed_services(snapshot: ClusterSnapshot, finding: Finding) -> list[K
         services = list_named_services(snapshot, finding)
     elif snapshot.knows("EndpointSlice") and any(map(states_failed_connection, finding.evidence)):
         services = [service for service in list_named_services(snapshot, finding) if _is_down(snapshot, service)]
-    if not services:  # the search for a Job's pod reads all pods
+    if not services:  # return early, because finding a Job's pod scans all pods
         return []
-    # a program also logs its own address, and its Service is down because of the program
+    # a process may log its own address, and its own Service is only down because the process is
     client = find_reporting_pod(snapshot, finding)
     return [service for service in services if not any(pod is client for pod in list_service_pods(snapshot, [service]))]
 
 
 def _is_down(snapshot: ClusterSnapshot, service: KubeService) -> bool:
-    """Whether a Service has no ready pod. With publishNotReadyAddresses, as Vault has it, its endpoints do not show this."""
+    """Return whether a Service has no ready pods.
+
+    With publishNotReadyAddresses, which Vault uses, the endpoints do not show this, so the pods are checked instead.
+    """
     if service.spec.flag("publishNotReadyAddresses"):
         return not list_ready_pods(snapshot, [service])
     return not ready_addresses(snapshot, service.namespace or "", service.name)
 
 
 def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
-    """Quote an error that a server has logged when the client failed. If the client's message is unknown, an error that the
-    server repeats counts too, and one about a name that the client quotes. If the client has only stopped waiting, any counts."""
+    """Quote an error that a server logged at the time the client failed.
+
+    If the client's message is not recognized, fall back to a server error that mentions a name quoted by the client, or
+    that is repeated. If the client merely timed out, any server error will do.
+    """
     servers = find_servers(snapshot, finding)
     end_times = list(_list_end_times(find_reporting_pod(snapshot, finding)))
     simultaneous = _select_lines(snapshot, servers, lambda line: _is_error_at(line, end_times))
     if simultaneous or not (lacks_remedy(finding) or finding.code == "VLT-DENY"):  # Vault gives no reason for a denial
         return _add_error(finding, simultaneous, "At the same time, {pod} logged")
-    # a gateway also logs the errors of other routes, so a line must name a host of the client
+    # a gateway also logs errors for other routes, so the line must mention one of the client's hosts
     hosts = list_routed_hosts(snapshot, finding)
     gateways = find_gateways(snapshot, finding)
     refusals = _select_lines(snapshot, gateways, lambda line: is_complaint(line) and _has_any(line, hosts))
@@ -141,7 +150,7 @@ def _has_any(line: str, names: Iterable[str]) -> bool:
 
 
 def _list_end_times(pod: Pod) -> Iterator[float]:
-    """The times at which the containers have last failed, in seconds since the epoch."""
+    """Yield the time at which each container last failed, in seconds since the epoch."""
     for container in pod.all_statuses:
         end = container.terminated if container.terminated.exit_code else container.last_terminated
         if end.exit_code and end.finished_at:
@@ -149,24 +158,31 @@ def _list_end_times(pod: Pod) -> Iterator[float]:
 
 
 def _is_error_at(line: str, times: list[float]) -> bool:
-    ages = (find_age(line, time + _AFTER) for time in times)
-    is_simultaneous = any(seconds is not None and seconds <= _BEFORE + _AFTER for seconds in ages)
+    ages = (find_age(line, time + _SECONDS_AFTER_EXIT) for time in times)
+    is_simultaneous = any(
+        seconds is not None and seconds <= _SECONDS_BEFORE_EXIT + _SECONDS_AFTER_EXIT for seconds in ages
+    )
     return is_simultaneous and (is_complaint(line) or _ERROR_FIELD.search(line) is not None)
 
 
 def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
-    """Quote why Vault, or a container beside it, fails to unseal it. A sealed Vault is not ready."""
+    """Quote the error that keeps Vault or its sidecar from unsealing.
+
+    Unready pods count, as a sealed Vault is not ready.
+    """
     vault_pods = list_service_pods(snapshot, list_named_services(snapshot, finding))
     errors = _select_lines(snapshot, vault_pods, lambda line: "unseal" in line and is_complaint(line))
     explained = _add_error(finding, errors)
     if explained is finding:
         return finding
-    remedy = "Unsealing Vault has failed. Resolve the error in its log. If Vault does not unseal itself then, unseal it: vault operator unseal."
+    remedy = (
+        "Vault could not be unsealed. Fix the error in its log. If Vault then stays sealed, run vault operator unseal."
+    )
     return replace_remedy(explained, remedy)
 
 
 def _add_mentioned_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
-    """Quote an error of the server about which a running pod complains."""
+    """Quote an error from the server that a running pod mentions in its own errors."""
     pod = snapshot.find("Pod", finding.namespace, finding.name) or Pod()
     servers = find_mentioned_servers(snapshot, pod, finding.evidence)
     errors = _select_lines(snapshot, servers, lambda line: is_complaint(line) and not is_single_warning(line))
@@ -184,7 +200,7 @@ def _select_lines(snapshot: ClusterSnapshot, pods: list[Pod], is_wanted: Callabl
 
 
 def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
-    """Quote what the storage driver on the pod's node logs about its volume, if the event has no known reason."""
+    """Quote the storage driver's log about a pod's volume, if the event gives no known reason."""
     program = find_program(snapshot, f"Pod/{finding.namespace}/{finding.name}", "mounts")
     pod = snapshot.find("Pod", finding.namespace, finding.name)
     if program is None or pod is None:
@@ -193,19 +209,19 @@ def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
         return finding
     volumes = [volume for claim in list_claims(snapshot, pod) if (volume := claim.spec.text("volumeName"))]
     lines = [(key, line) for key, line in list_program_lines(snapshot, program) if _has_any(line, volumes)]
-    # the general advice for a timeout no longer applies if the driver has an error
+    # the generic timeout advice does not apply if the driver reports an error
     unexplained = replace_remedy(finding, NO_REMEDY)
     explained = _add_error(unexplained, lines)
     return finding if explained is unexplained else explained
 
 
 def _add_error(
-    finding: Finding, lines: list[LoggedLine], introduction: str = "The log of {pod} may have the reason"
+    finding: Finding, lines: list[LoggedLine], introduction: str = "The log of {pod} may explain why"
 ) -> Finding:
-    """Add the main error of the log with the gravest one. Lines that the finding already has do not count.
+    """Add the main error from the log with the most severe lines, ignoring lines that the finding already quotes.
 
-    A finding without a remedy then refers to this log instead of the client's. So does one with the client's own advice,
-    because the client does not know the reason, and one with advice on the network, if the server was reached.
+    The remedy is changed to point to that log if the finding has no remedy, if it only repeats the client's own advice
+    (the client does not know the reason), or if it blames the network even though the server was reached.
     """
     new_lines: dict[str, list[str]] = {}
     for log_key, line in lines:
@@ -222,7 +238,7 @@ def _add_error(
     extended = extend_cause(finding, f"{introduction.format(pod=pod_name)}: {error}", error)
     has_connected = states_failed_connection(finding.facts.quotation) and states_protocol_error(error)
     if not has_connected and not has_advice(get_advice(finding), NO_REMEDY, INSTRUCTION):
-        # Vault gives the same answer to all that it denies, so its own error is more specific
+        # Vault returns the same response for every denial, so its own log is more specific
         if finding.code == "VLT-DENY":
             return replace_remedy(extended, f"Check the error in the log of {pod_name} first. " + get_advice(finding))
         return extended

@@ -19,7 +19,7 @@ from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: codes of findings whose evidence is the end of a client's log
+#: codes of findings whose evidence is the tail of a client's log
 _CLIENT_FAILURES = frozenset(
     {"FAB-BLOCK", "FAB-POLICY", "JOB-BACKOFF", "POD-CRASH", "POD-INIT", "POD-STALLED", "VLT-DENY"}
 )
@@ -36,17 +36,17 @@ _WORD = LazyRegex(r"[a-z][a-z0-9-]+")
 
 
 def is_failing_client(finding: Finding) -> bool:
-    """Whether a container fails with a message that may have its cause in a server."""
+    """Return whether a container is failing with an error that a server may have caused."""
     return finding.code in _CLIENT_FAILURES
 
 
 def has_given_up(finding: Finding) -> bool:
-    """Whether a client has only stopped waiting for a result."""
+    """Return whether a client merely timed out waiting for a result."""
     return _GIVING_UP.search(finding.facts.quotation) is not None
 
 
 def is_failed_webhook_call(finding: Finding) -> bool:
-    """Whether the API server reports a failed call to a webhook, and its message does not give the reason."""
+    """Return whether the API server reports a failed webhook call without giving the reason."""
     return lacks_remedy(finding) and any(map(_WEBHOOK_CALL.search, finding.evidence))
 
 
@@ -55,7 +55,7 @@ def _list_named_hosts(snapshot: ClusterSnapshot, finding: Finding) -> tuple[str,
     return _extract_hosts(lines)
 
 
-@lru_cache(maxsize=16)  # several steps ask about the same client
+@lru_cache(maxsize=16)  # several steps look up the same client
 def _extract_hosts(lines: tuple[str, ...]) -> tuple[str, ...]:
     lines_with_hosts = [line for line in lines if _PORT_OR_URL.search(line)]  # much faster than the other patterns
     hosts = dict.fromkeys(_SERVER.findall(" ".join(without_usage(lines_with_hosts))))
@@ -63,7 +63,7 @@ def _extract_hosts(lines: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def list_named_services(snapshot: ClusterSnapshot, finding: Finding) -> list[KubeService]:
-    """The Services whose names or addresses are in the log of a failing client."""
+    """Return the Services whose names or addresses appear in a failing client's log."""
     hosts = _list_named_hosts(snapshot, finding)
     return [service for host in hosts if (service := find_service(snapshot, host, finding.namespace))]
 
@@ -79,8 +79,11 @@ def _index_routed_services(snapshot: ClusterSnapshot) -> dict[str, list[KubeServ
 
 
 def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
-    """The ready pods that a failing client names, by their address, their Service or their program. A Job works with the other pods
-    in its namespace if it names no host, or has waited in vain and names none of this cluster."""
+    """Return the ready pods that a failing client refers to by address, Service name or product name.
+
+    A Job is assumed to use the other pods in its namespace if its log mentions no host, or if it timed out and mentions
+    no host in this cluster.
+    """
     hosts = _list_named_hosts(snapshot, finding)
     services = list_named_services(snapshot, finding)
     services += (service for host in hosts for service in _index_routed_services(snapshot).get(host, ()))
@@ -95,26 +98,29 @@ def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
 
 
 def list_routed_hosts(snapshot: ClusterSnapshot, finding: Finding) -> list[str]:
-    """The hosts in the log of a failing client for which the cluster's gateway has a route."""
+    """Return the hosts in a failing client's log for which the cluster's gateway has a route."""
     return [host for host in _list_named_hosts(snapshot, finding) if _index_routed_services(snapshot).get(host)]
 
 
 def find_gateways(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
-    """The ready pods of the load balancers, if a failing client names a host with a route."""
+    """Return the ready pods behind the load balancers, if a failing client mentions a host that has a route."""
     if not list_routed_hosts(snapshot, finding):
         return []
     return list_ready_pods(snapshot, filter(has_balancer_address, snapshot.of("Service")))
 
 
 def list_other_programs(snapshot: ClusterSnapshot, pod: Pod) -> list[Pod]:
-    """The ready pods in a pod's namespace that have none of its images, such as its database or its clients."""
+    """Return the ready pods in the same namespace that share no image with `pod`, such as its database or clients."""
     images = {entry.image for entry in pod.all_statuses}
     neighbours = _list_serving_pods(snapshot, pod.namespace)
     return [each for each in neighbours if images.isdisjoint(entry.image for entry in each.all_statuses)]
 
 
 def _find_databases(snapshot: ClusterSnapshot, client: Pod) -> list[Pod]:
-    """The ready databases in a client's namespace whose drivers are in its log. Their errors rarely have an address."""
+    """Return the ready database pods in a client's namespace whose driver appears in the client's log.
+
+    They are matched by product name, because driver errors rarely include an address.
+    """
     products = set(_DATABASE.findall(" ".join(chain(*read_logs(snapshot, client).values())).lower()))
     servers = _list_serving_pods(snapshot, client.namespace) if products else []
     images = ((pod, " ".join(entry.image for entry in pod.all_statuses)) for pod in servers)
@@ -122,7 +128,7 @@ def _find_databases(snapshot: ClusterSnapshot, client: Pod) -> list[Pod]:
 
 
 def find_mentioned_servers(snapshot: ClusterSnapshot, client: Pod, lines: Iterable[str]) -> list[Pod]:
-    """The other ready pods behind the Services that a pod mentions in its complaints, by their address or name."""
+    """Return the other ready pods behind any Service that a pod's errors mention by name or address."""
     text = " ".join(filter(is_complaint, lines))
     names = dict.fromkeys((*_SERVER.findall(text), *_WORD.findall(text.lower())))
     services = [service for each in names if (service := find_service(snapshot, each, client.namespace))]

@@ -1,7 +1,7 @@
-"""Join problems that are alike, and report them once at what the affected objects share: a gateway, a node, a mounted object.
+"""Group similar problems and report them once, on the gateway, node or mounted object that they have in common.
 
-If no address of a gateway answers although the components are ready, the problem is between the gateway and the components. If
-several pods are failing in the same way, and only on one node, the problem is at the node.
+If none of a gateway's addresses respond even though the components are ready, the problem lies between the gateway and
+the components. If several pods fail in the same way and only on one node, the problem is that node.
 """
 
 from __future__ import annotations
@@ -20,18 +20,18 @@ from bevel_tui.records.findings import Finding, Severity
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
 
-#: minimum number of pods that fail alike: if they share something, and otherwise
-_WITH_SHARE = 3
-_WITHOUT_SHARE = 6
+#: minimum number of pods that must fail in the same way to be grouped, with and without an object in common
+_MIN_WITH_SHARED_OBJECT = 3
+_MIN_WITHOUT_SHARED_OBJECT = 6
 _NUMBERS = LazyRegex(r"\d+")
 
 
-#: a finding, and the root causes for which it stands
+#: a summary finding and the root causes that it covers
 SharedCause = tuple[Finding, list[Finding]]
 
 
 def find_shared_causes(snapshot: Snapshot, roots: Iterable[Finding]) -> Iterator[SharedCause]:
-    """Yield the findings for root causes that are alike."""
+    """Yield a summary finding for each group of similar root causes."""
     roots = [finding for finding in roots if finding.severity != "info"]
     yield from _join_hosts(snapshot, roots)
     yield from _join_routes(roots)
@@ -42,7 +42,10 @@ def find_shared_causes(snapshot: Snapshot, roots: Iterable[Finding]) -> Iterator
 
 @cache_in_snapshot
 def _list_silent_gateways(snapshot: Snapshot) -> dict[tuple[str, str], set[str]]:
-    """The hosts by cluster and gateway, if they are several, and a check has failed with the same code for all that it was run for."""
+    """Return the hosts of each gateway on which a check failed with the same code for every host it tested.
+
+    The result is keyed by (cluster, gateway). At least two hosts must have been tested.
+    """
     silent_gateways: dict[tuple[str, str], set[str]] = {}
     for (cluster_name, gateway, _), results in _group_checks(snapshot).items():
         hosts = {split_target(result.target)[0] for result in results}
@@ -52,7 +55,7 @@ def _list_silent_gateways(snapshot: Snapshot) -> dict[tuple[str, str], set[str]]
 
 
 def _group_checks(snapshot: Snapshot) -> dict[tuple[str, str, str], list[CheckResult]]:
-    """The checks that have gone through a gateway, by cluster, gateway and id."""
+    """Group the checks that went through a gateway by cluster, gateway and check ID."""
     gateways = {(e.cluster, e.host): e.gateway for network in snapshot.networks for e in network.endpoints if e.gateway}
     groups: dict[tuple[str, str, str], list[CheckResult]] = {}
     for result in snapshot.checks:
@@ -63,7 +66,7 @@ def _group_checks(snapshot: Snapshot) -> dict[tuple[str, str, str], list[CheckRe
 
 
 def has_silent_gateway(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether a finding is about a host of a gateway behind which all hosts fail in the same way."""
+    """Return whether a finding is about a host on a gateway whose hosts all fail in the same way."""
     return finding.kind == "Host" and any(
         cluster_name == finding.cluster and finding.name.partition(":")[0] in hosts
         for (cluster_name, _), hosts in _list_silent_gateways(snapshot).items()
@@ -71,7 +74,7 @@ def has_silent_gateway(snapshot: Snapshot, finding: Finding) -> bool:
 
 
 def _join_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCause]:
-    """Yield a finding for each gateway behind which no address works, unless one of them has a cause of its own."""
+    """Yield a finding for each gateway whose addresses all fail, unless one of them has a cause of its own."""
     for (cluster_name, gateway), hosts in _list_silent_gateways(snapshot).items():
         failures = (finding for finding in roots if (finding.cluster, finding.kind) == (cluster_name, "Host"))
         members = [finding for finding in failures if finding.name.partition(":")[0] in hosts]
@@ -79,8 +82,8 @@ def _join_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCaus
             service = parse_key(cluster_name, f"Service/{gateway}")
             finding = service.report(
                 "SHARED",
-                f"None of the {len(hosts)} addresses behind gateway {gateway} works, although the components are ready.",
-                "Check the gateway's log and settings, and check whether its pods can connect to the components.",
+                f"All {len(hosts)} addresses behind gateway {gateway} are failing, although the components are ready.",
+                "Check the gateway's log and settings, and whether its pods can connect to the components.",
                 command=kubectl(service.namespace, "get pods,services"),
                 evidence=(members[0].cause, *members[0].evidence[:2]),
                 severity=_find_severity(members),
@@ -89,41 +92,43 @@ def _join_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCaus
 
 
 def _join(
-    members: list[Finding], share: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
+    members: list[Finding], shared: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
 ) -> SharedCause:
-    """Report the members at the object that they share, with the remedy and the command of the first one."""
+    """Report `members` on the object that they share, using the first member's remedy and command."""
     remedy = first_step + get_advice(members[0])
     command = members[0].command
     severity = _find_severity(members)
-    return share.report("SHARED", cause, remedy, command=command, evidence=evidence, severity=severity), members
+    return shared.report("SHARED", cause, remedy, command=command, evidence=evidence, severity=severity), members
 
 
 def _join_routes(roots: list[Finding]) -> Iterator[SharedCause]:
-    """Yield a finding for each IngressClass or TLS Secret because of which several routes fail."""
+    """Yield a finding for each IngressClass or TLS Secret that causes several routes to fail."""
     groups: dict[tuple[str, ClusterItem, str], list[Finding]] = {}
     for finding in roots:
         name = finding.facts.ingress_class
         if name:
-            share = ClusterItem(finding.cluster, "IngressClass", "", name)
+            shared = ClusterItem(finding.cluster, "IngressClass", "", name)
             effect = f"Ingresses of class {name} are not served"
         elif name := finding.facts.tls_secret:
-            share = ClusterItem(finding.cluster, "Secret", finding.namespace or "", name)
+            shared = ClusterItem(finding.cluster, "Secret", finding.namespace or "", name)
             effect = f"routes fail because of Secret {name}"
         else:
             continue
-        groups.setdefault((finding.code, share, effect), []).append(finding)
-    for (_, share, effect), members in groups.items():
+        groups.setdefault((finding.code, shared, effect), []).append(finding)
+    for (_, shared, effect), members in groups.items():
         if len(members) > 1:
-            yield _join(members, share, f"{len(members)} {effect}. {members[0].cause}", members[0].evidence)
+            yield _join(members, shared, f"{len(members)} {effect}. {members[0].cause}", members[0].evidence)
 
 
 def _join_deletions(roots: list[Finding]) -> Iterator[SharedCause]:
-    """Yield a finding for the releases that have lost objects, if one command restores them all."""
+    """Yield a finding for each group of releases whose deleted objects can be restored with a single command."""
     for members in group_pairs((f.command, f) for f in roots if f.code == "HELM-GONE" and f.command).values():
-        if len(members) >= _WITH_SHARE:
+        if len(members) >= _MIN_WITH_SHARED_OBJECT:
             kinds = ", ".join(sorted({finding.kind for finding in members}))
             yield _join(
-                members, locate_finding(members[0]), f"Objects of {len(members)} releases were deleted ({kinds})."
+                members,
+                locate_finding(members[0]),
+                f"Objects belonging to {len(members)} releases were deleted ({kinds}).",
             )
 
 
@@ -132,16 +137,16 @@ def _join_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterator[Sh
     # the sentences are only compared with each other, so their wording does not matter
     groups = group_pairs(((f.code, _NUMBERS.sub("", split_cause(f)[0].replace(f.name, ""))), f) for f in findings)
     for members in groups.values():
-        if len(members) < _WITH_SHARE:
+        if len(members) < _MIN_WITH_SHARED_OBJECT:
             continue
         first = members[0]
         summary = f"{len(members)} pods are failing in the same way"
         evidence = (", ".join(finding.name for finding in members[:8]), *first.evidence[:3])
-        share = _find_share(cluster, members)
-        if share:
-            cause = f"{summary}, and all use {share.kind} {share.name}. {first.cause}"
-            yield _join(members, share, cause, evidence, f"Check {share.kind} {share.name} first. ")
-        elif len(members) >= _WITHOUT_SHARE:
+        shared = _find_shared_object(cluster, members)
+        if shared:
+            cause = f"{summary}, and all use {shared.kind} {shared.name}. {first.cause}"
+            yield _join(members, shared, cause, evidence, f"Check {shared.kind} {shared.name} first. ")
+        elif len(members) >= _MIN_WITHOUT_SHARED_OBJECT:
             yield _join(members, locate_cluster(cluster.cluster), f"{summary}. {first.cause}", evidence)
 
 
@@ -149,8 +154,8 @@ def _find_severity(findings: Iterable[Finding]) -> Severity:
     return "error" if any(finding.severity == "error" for finding in findings) else "warning"
 
 
-def _find_share(cluster: ClusterSnapshot, members: list[Finding]) -> ClusterItem | None:
-    """The object that all of these pods use and no healthy pod uses: their node, or a mounted object."""
+def _find_shared_object(cluster: ClusterSnapshot, members: list[Finding]) -> ClusterItem | None:
+    """Return the node or mounted object, if any, that all of the failing pods use and no healthy pod does."""
     pods = [pod for finding in members if (pod := cluster.find("Pod", finding.namespace, finding.name))]
     common = _list_used_keys(pods[0]) if pods else []
     for uses in map(_list_used_keys, pods[1:]):

@@ -1,4 +1,4 @@
-"""Find the objects that wait for a program, according to their state and to the findings about them."""
+"""Find the objects that are waiting for a controller or node agent, based on their state and their findings."""
 
 from __future__ import annotations
 
@@ -35,44 +35,43 @@ from bevel_tui.records.gateways.external_dns_annotations import announced
 from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 
-#: seconds for which these objects may wait
-_PATIENCE = 60.0
-#: seconds after which a node that an autoscaler has requested should have started
-_NODE_START = 180.0
+#: seconds for which it is normal for a new object to wait
+_GRACE_SECONDS = 60.0
+#: seconds within which a node requested by an autoscaler should have started
+_NODE_START_SECONDS = 180.0
 
-#: programs that serve these routes [emissary: python/ambassador]
+#: Emissary's route kinds, and the names of the controllers that serve them [emissary: python/ambassador]
 _MAPPINGS = ("Mapping", "TCPMapping")
-_MAPPING_PROGRAMS = "ambassador emissary edge stack"
-#: lookups that the name server does not answer [Go: net/dnsclient]
+_MAPPING_CONTROLLERS = "ambassador emissary edge stack"
+#: lookups that got no response from the DNS server [Go: net/dnsclient]
 _SERVER_FAILURE = LazyRegex(r"server misbehaving|(?:read|write) udp ")
-#: connections whose packets are lost, and the codes of findings that quote them
-_NO_ANSWER = LazyRegex(r"(?i)i/o timeout|timed out|no route to host|network is unreachable")
-#: the last two labels in the address of a check. The names of its peers mostly end with them
+#: connection errors that indicate packet loss
+_PACKET_LOSS = LazyRegex(r"(?i)i/o timeout|timed out|no route to host|network is unreachable")
+#: the last two labels of a check's hostname, which the hostnames of the node's peers usually share
 _DOMAIN = LazyRegex(r"(?:\w+://)?[\w.-]+?(?P<domain>\.[\w-]+\.[a-z]+)(?:[:/]|$)")
 #: cainjector writes the caBundle for this webhook
 _UNTRUSTED_WEBHOOK = LazyRegex(r"webhook\.cert-manager\.io.*signed by unknown authority")
-#: words in the errors with which cert-manager fails to store a certificate. They may lack its name
+#: a word in cert-manager's errors about storing a certificate, which may not include the certificate's name
 _STORING_ERROR = "Secret"
-#: a connection that was not made, in the message of any failing container
+#: a failed connection attempt in the message of any failing container
 _NOT_CONNECTED = LazyRegex(r"(?i)connect timed out|\bETIMEDOUT\b|\bEHOSTUNREACH\b|no route to host")
-#: client-go: a program does not receive the changes of objects, or cannot become the leader
+#: client-go errors of a controller that receives no object updates or cannot become the leader
 _NO_UPDATES = "failed to list"
 _NO_LEASE = "resource lock"
-#: errors that keep a node's agent from forwarding traffic. kube-proxy applies all of its rules at once, or none
+#: errors that keep a node agent from forwarding traffic (kube-proxy applies either all of its rules or none)
 _STALE_RULES = (_NO_UPDATES, "iptables-restore", "nftables sync failed", "route", "Route", "MTU")
-#: the kubelet does not get a Secret or ConfigMap from the API server
+#: the kubelet cannot get a Secret or ConfigMap from the API server
 _UNSYNCED = LazyRegex(r"failed to sync (?:secret|configmap) cache")
 _CONNECTIONS = frozenset({"POD-CONNECT", "POD-RESOLVE", "VLT-NET"})
-#: errors of volumes in which a CSI driver is involved
+#: volume errors that involve a CSI driver
 _DRIVER_CALL = LazyRegex(r"(?i)rpc error|\bcsi|NodeID|timed out")
-#: codes of missing or wrong names, and of pods and nodes without a network
-_NAMES = frozenset({"DNS-RECORD", "DNS-WRONG", "DNS-EXTERNAL"})
-_NETWORKS = frozenset({"POD-SANDBOX", "NODE-NETWORK", "NODE-NOTREADY"})
+#: codes for missing or wrong DNS records, and for pods and nodes without a network
+_DNS_CODES = frozenset({"DNS-RECORD", "DNS-WRONG", "DNS-EXTERNAL"})
+_NO_NETWORK_CODES = frozenset({"POD-SANDBOX", "NODE-NETWORK", "NODE-NOTREADY"})
 
 
 def find_waits(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Wait]:
-    """Yield the waiting objects of a cluster with the programs that should act, according to the objects and to the findings
-    about them."""
+    """Yield a `Wait` for each object in a cluster that is waiting for a controller or node agent to act."""
     findings = tuple(findings)
     for pod in snapshot.of("Pod"):
         if not pod.pod_spec.node_name and not pod.has_ended and _is_old(snapshot, pod):
@@ -88,7 +87,7 @@ def find_waits(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterat
 
 
 def _wait_for_leader(key: str, component: str) -> Iterator[Wait]:
-    """Yield the waits for a part of the control plane, which is ready even if it has no access to the API server."""
+    """Yield the waits for a control plane component, which reports ready even if it cannot reach the API server."""
     yield from (Wait(key, CONTROL_PLANE, component, subject) for subject in (_NO_UPDATES, _NO_LEASE))
 
 
@@ -99,10 +98,10 @@ def _find_scheduling_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait
     gates = pod.spec.parts("schedulingGates")
     scheduler = find_special_scheduler(pod)
     if waits_for_node(snapshot, pod):
-        if refused_for >= _NODE_START:
+        if refused_for >= _NODE_START_SECONDS:
             yield Wait(key, "autoscaler")
     elif refusal.reason == "Unschedulable" and refused_for >= ANSWERING and not (gates or scheduler):
-        yield Wait(key, "autoscaler")  # its log may say why it adds no node
+        yield Wait(key, "autoscaler")  # its log may explain why it is not adding a node
     for gate in gates:
         yield Wait(key, "gate", gate.text("name"))
     if scheduler:
@@ -112,7 +111,7 @@ def _find_scheduling_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait
 
 
 def _find_provider_waits(snapshot: ClusterSnapshot) -> Iterator[Wait]:
-    """Yield the claims without a volume, and the load balancers without an address."""
+    """Yield the waits of claims that have no volume and of load balancers that have no address."""
     for claim in snapshot.of("PersistentVolumeClaim"):
         if claim.phase == "Pending" and _is_old(snapshot, claim):
             events = reversed(events_about(snapshot, claim, "PersistentVolumeClaim"))
@@ -129,7 +128,7 @@ def _wait_for_balancer(service: KubeService) -> Wait:
 
 
 def _find_waits_for_pods(snapshot: ClusterSnapshot) -> Iterator[Wait]:
-    """Yield the workloads of networks that should have pods by now, and have none."""
+    """Yield the waits of network workloads that should have pods by now but have none."""
     for kind in ("StatefulSet", "Deployment"):
         for workload in snapshot.of(kind):
             needs_pods = workload.replicas and snapshot.covers(workload.namespace) and _is_old(snapshot, workload)
@@ -138,7 +137,7 @@ def _find_waits_for_pods(snapshot: ClusterSnapshot) -> Iterator[Wait]:
 
 
 def _find_unserved_objects(snapshot: ClusterSnapshot) -> Iterator[Wait]:
-    """Yield the routes and Services of networks if a program with the role that they need has no ready pod."""
+    """Yield the waits of routes and Services whose ingress or DNS controller has no ready pods."""
     workloads = (workload for kind in PROGRAMS for workload in snapshot.of(kind))
     stopped = [describe_workload(workload) for workload in workloads if has_stopped_serving(workload)]
     if any(map(ROLES["records"].pattern.search, stopped)):
@@ -155,17 +154,17 @@ def _list_record_waits(snapshot: ClusterSnapshot) -> list[Wait]:
 
 
 def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, str]]:
-    """Yield the routes whose controller is known, each between its kind and the name of this controller."""
+    """Yield (kind, route, controller name) for each route whose controller is known."""
     controllers = {entry.name: entry.spec.text("controller") for entry in snapshot.of("IngressClass")}
     for route in snapshot.of("Ingress"):
         controller = controllers.get(route.spec.text("ingressClassName"))
         if controller:
             yield "Ingress", route, controller
-    yield from ((kind, route, _MAPPING_PROGRAMS) for kind, route in list_objects(snapshot, _MAPPINGS))
+    yield from ((kind, route, _MAPPING_CONTROLLERS) for kind, route in list_objects(snapshot, _MAPPINGS))
 
 
 def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
-    """Yield the Ingresses of the hosts that fail."""
+    """Yield a wait for each Ingress that has a failing host."""
     hosts = {finding.name.partition(":")[0] for finding in findings if finding.kind == "Host"}
     for kind, route, controller in _list_routes(snapshot):
         if kind == "Ingress" and any(rule.text("host") in hosts for rule in route.spec.parts("rules")):
@@ -173,7 +172,7 @@ def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) ->
 
 
 def _find_controller_waits(finding: Finding) -> Iterator[Wait]:
-    """Yield the wait that only a finding shows: for a certificate, a name, a release or a network."""
+    """Yield the waits that only a finding reveals: for a certificate, a DNS name, a release or the pod network."""
     key = locate_finding(finding).key
     if finding.code == "TLS-MISSING":
         yield Wait(key, "issuer")
@@ -185,12 +184,15 @@ def _find_controller_waits(finding: Finding) -> Iterator[Wait]:
         yield Wait(key, "releases", subject=f'"name":"{finding.name}","namespace":"{finding.namespace}"')
     elif finding.code == "NODE-UNINIT" and "cloudprovider" in finding.facts.quotation:
         yield Wait(key, "cloud")
-    elif finding.code in _NETWORKS:
+    elif finding.code in _NO_NETWORK_CODES:
         yield Wait(key, "network")
 
 
 def _list_unresolved_names(finding: Finding) -> list[str] | None:
-    """The names to look for in the name server's log. An empty name means any line. None if no lookup is involved."""
+    """Return the hostnames to search for in the DNS server's log, or None if the finding involves no lookup.
+
+    An empty string matches any line.
+    """
     if finding.code == "POD-RESOLVE":
         if any(map(_SERVER_FAILURE.search, finding.evidence)):
             return [""]
@@ -202,21 +204,21 @@ def _list_unresolved_names(finding: Finding) -> list[str] | None:
 
 
 def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
-    """Yield the waits for load balancers if an address is not reached, and for external-dns if a name is wrong."""
+    """Yield the waits for load balancers if an address is unreachable, and for external-dns if a DNS record is wrong."""
     if any(map(is_unreached_address, findings)):
         for service in filter(has_balancer_address, snapshot.of("Service")):
             if snapshot.covers(service.namespace):
                 yield _wait_for_balancer(service)
-    if any(finding.code in _NAMES for finding in findings):
+    if any(finding.code in _DNS_CODES for finding in findings):
         # without an annotated Service, external-dns reads the hosts of routes
         domain_waits = (Wait(f"Domain//{finding.name}", "records") for finding in findings if finding.kind == "Domain")
         yield from _list_record_waits(snapshot) or domain_waits
 
 
 def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Sequence[Object]]) -> Iterator[Wait]:
-    """Yield the pods that wait for the Secret of one of cert-manager's Certificates, and these Certificates if they are signed.
+    """Yield the waits of pods that need a cert-manager Certificate's Secret, and of the Certificate once it is signed.
 
-    `related` has the objects of cert-manager by kind.
+    `related` contains cert-manager's objects by kind.
     """
     certificates = map(KubeObject, related.get("Certificate", ()))
     by_secret = {object_key("Secret", obj.namespace, obj.spec.text("secretName")): obj for obj in certificates}
@@ -231,13 +233,13 @@ def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Se
 
 
 def find_traffic_waits(findings: Iterable[Finding], suspects: Iterable[Object]) -> Iterator[Wait]:
-    """Yield the waits of the pods behind addresses and ledgers for the agents on their nodes, if traffic does not arrive."""
-    if any(map(_lacks_traffic, findings)):
+    """If traffic is being lost, yield the waits of the `suspects` pods for the network agents on their nodes."""
+    if any(map(_indicates_lost_traffic, findings)):
         for pod in map(Pod, suspects):
             yield from _wait_for_traffic(pod)
 
 
-def _lacks_traffic(finding: Finding) -> bool:
+def _indicates_lost_traffic(finding: Finding) -> bool:
     return finding.code == "LEDGER-PEERS" or is_unreached_address(finding) or is_unreached_backend(finding)
 
 
@@ -246,7 +248,7 @@ def _wait_for_traffic(pod: Pod) -> Iterator[Wait]:
 
 
 def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Iterator[Wait]:
-    """Yield the waits of a failing pod for the programs that forward its traffic and mount its volumes."""
+    """Yield a failing pod's waits for the node agents that forward its traffic and mount its volumes."""
     pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
     if pod is None or finding.severity == "info":
         return
@@ -267,7 +269,7 @@ def _find_mount_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait]:
 
 
 def _has_lost_packets(finding: Finding) -> bool:
-    if finding.code in _CONNECTIONS and any(map(_NO_ANSWER.search, finding.evidence)):
+    if finding.code in _CONNECTIONS and any(map(_PACKET_LOSS.search, finding.evidence)):
         return True
     lookup = find_failed_lookup(finding)
     if lookup and (lookup.is_unanswered or not lookup.host):
@@ -276,4 +278,4 @@ def _has_lost_packets(finding: Finding) -> bool:
 
 
 def _is_old(snapshot: ClusterSnapshot, obj: KubeObject) -> bool:
-    return age(snapshot, obj.created_at) >= _PATIENCE
+    return age(snapshot, obj.created_at) >= _GRACE_SECONDS

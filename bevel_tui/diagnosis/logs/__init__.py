@@ -1,1 +1,4 @@
-"""Selection of the log lines that explain a failure. The collector and the rules select the same lines."""
+"""Select the log lines that explain a failure.
+
+The collector and the rules share this code, so they pick the same lines.
+"""

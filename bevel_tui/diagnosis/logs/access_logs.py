@@ -1,10 +1,10 @@
-"""Explain the failed requests in Envoy's access log. Emissary and Istio log no error for them, only a response flag."""
+"""Explain failed requests in Envoy's access log, for which Emissary and Istio log only a response flag and no error."""
 
 from __future__ import annotations
 
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 
-#: HAProxy reports that a backend does not answer
+#: HAProxy's report that a backend is not responding
 LOST_BACKEND = LazyRegex(r"has no server available|Server \S+ is DOWN")
 #: [Envoy: access logging, RESPONSE_FLAGS]
 _FLAGS = {
@@ -12,24 +12,24 @@ _FLAGS = {
     "NC": "the route's backend is not configured",
     "NR": "no route or filter chain matches",
     "RL": "a rate limit was reached",
-    "RLSE": "the rate limit service has failed",
-    "UAEX": "the external authorization service (AuthService) has failed or denied the request",
+    "RLSE": "the rate limit service failed",
+    "UAEX": "the external authorization service (AuthService) failed or denied the request",
     "UC": "the backend closed the connection",
-    "UF": "the connection to the backend has failed",
+    "UF": "the connection to the backend failed",
     "UH": "the route has no healthy backend",
     "UO": "a circuit breaker is open",
-    "UPE": "the backend answered in another protocol",
+    "UPE": "the backend responded with a different protocol",
     "UR": "the backend reset the connection",
-    "URX": "all retries have failed",
-    "UT": "the backend did not answer within the route's time limit",
+    "URX": "all retries failed",
+    "UT": "the backend did not respond within the route's timeout",
 }
-#: flags that the gateway's settings or the backend cause. Healthy gateways also log clients that leave or ask for unknown hosts
+#: flags caused by the gateway's settings or the backend (healthy gateways also log disconnects and unknown hosts)
 _SERVER_FLAGS = "|".join(sorted(_FLAGS.keys() - {"DC", "NR"}))
 FAILED_REQUEST = LazyRegex(rf'" \d{{1,3}} (?P<flags>(?:{_SERVER_FLAGS})(?:,[A-Z]+)*|NR(?= filter_chain_not_found)) ')
 
 
 def explain_response_flags(message: str) -> str:
-    """A sentence with the meaning of the flags in an entry of an access log. Empty for other messages."""
+    """Return a sentence that explains the response flags in an access log entry, or "" for any other message."""
     match = FAILED_REQUEST.search(message)
     if match is None:
         return ""

@@ -1,5 +1,4 @@
-"""Select the lines of a log that explain a failure. Escape codes and usage texts are removed, and errors have
-priority."""
+"""Select the lines of a log that explain a failure, preferring errors and removing escape codes and usage text."""
 
 from __future__ import annotations
 
@@ -15,7 +14,7 @@ from bevel_tui.records.masking.redaction import PRIVATE_KEY
 
 #: maximum number of lines that a finding quotes from one log
 QUOTED = 5
-#: numbers of lines that are read and kept from the log of a failed container
+#: how many lines are read from a failed container's log, and how many of them are kept
 TAIL = 200
 _KEPT_TAIL = 20
 
@@ -30,21 +29,21 @@ _ERROR = LazyRegex(
     r"\.sh: line \d+: |\b(?:ERR|ERRO|CRIT|FATA|PANI)\b|^[EF]\d{4} |\d [CE] \| |^out of memory|"
     r"^Kernel pid terminated|^\s+(?:message|reason): '"
 )
-#: kubectl's answer to a script that asks whether an object is there, as most of Bevel's do before they create it
+#: kubectl's response when a script checks whether an object exists, as most of Bevel's scripts do before creating one
 #: [corda-certs-gen/templates/job.yaml, besu-genesis/templates/genesis-job-init.yaml]
 _ABSENT = LazyRegex(r"\s*Error from server \(NotFound\): ")
-#: Emissary logs the errors in its configuration as "INFO: error"
-_CALM = LazyRegex(
+#: log levels below warning, except for "INFO: error", which Emissary uses for configuration errors
+_BELOW_WARNING = LazyRegex(
     r"\b(?:INFO|DEBUG?|TRACE)\b(?!: error )|\blevel=(?:info|debug|trace)\b|\"level\": ?\"(?:info|debug|trace)\""
 )
-#: the field in which a harmless entry may name an error that the program has handled
+#: the field in which a harmless entry may mention an error that was handled
 _ERROR_FIELD = LazyRegex(r"\berr(?:or)?=.*")
 _NO_ERROR = LazyRegex(r"(?i)\b(?:no|0|without) errors?\b|\berrors?[=: ]+(?:0|nil|null|none|false)\b")
-#: the beginning of a new log entry, which does not continue the line above
-_ANOTHER = LazyRegex(
+#: the start of a new log entry, as opposed to a continuation of the previous line
+_NEW_ENTRY = LazyRegex(
     r"\d{4}[-/]|[IWEF]\d{4} |\d\d:\d\d|[\[{+]|\w+=|(?:TRACE|DEBUG|INFO|WARN\w*|ERROR|FATAL)\b|goroutine |[\w.-]+/\S+\("
 )
-#: lines of a stack trace (Java, Go, Node.js, Python, Rust), and traced commands of a shell that only print the next line
+#: stack trace lines (Java, Go, Node.js, Python, Rust), and shell traces of commands that only print the next line
 _FRAME = LazyRegex(
     r"\s*(?:raise [\w.]+(?:\(|$)|throw .*;(?: //.*)?$|Emitted 'error' event on |node:events:\d|"
     r".*\bnew \w*Error\(.*;$|/\S+\.[cm]?js:\d+$|\++ (?:echo|printf) |triggerUncaughtException\(|node:internal/|"
@@ -55,13 +54,13 @@ _FRAME = LazyRegex(
     r"[\w./*()-]+\((?:[{]*0x[0-9a-f, x.{}?]*|\.{3})\)$|"
     r"(?:github\.com|golang\.org)/[\w./@-]+\.[\w.()*]+$|[\w./*()-]+\.\w+\(\)$|goroutine \d+ \[.*\]:$|created by \S+\.\w+(?: in goroutine \d+)?$)"
 )
-#: errors of a runtime that do not say what the program was doing
-_DEFECT = LazyRegex(
+#: runtime errors that do not show what the program was doing
+_RUNTIME_ERROR = LazyRegex(
     r"(?:nil pointer dereference|unexpected signal during runtime execution|(?:index|bounds) out of range[^a-z]*(?:with \w+ \d+)?|"
     r"Thread blocked|NullPointerException(?:: null)?|NoSuchElementException[\w :]{0,20}|OutOfBoundsException[\w :,-]{0,50}|"
     r"Illegal(?:Argument|State)Exception(?:: [A-Za-z ]{0,40}\.?)?)$"
 )
-#: a frame outside of the language's own library: Java, Go
+#: a Java or Go stack frame outside the standard library
 _FUNCTION = LazyRegex(
     r"\s*(?:at )?(?:[\w.@-]+/)*(?!java\.|jdk\.|kotlin\.|runtime\.|com\.google\.common\.)(?P<function>[\w$]+\.(?:\(\*?\w+\)\.)?[\w.$<>]+)\("
 )
@@ -73,9 +72,10 @@ _DECORATION = LazyRegex(
     r"\[os_mon\] |npm notice|Crash dump is being written|# An error report file|# \S+/hs_err_pid|SLF4J: |"
     r"ERROR StatusLogger |WARNING: .*(?:llegal.(?:reflective )?access|consider reporting this))"
 )
-#: the beginning of lines that continue an error: PostgreSQL's own entries, and the body of a failed request [fabric-ca-client]
+#: prefixes of lines that continue an error: PostgreSQL's details and hints, and the body of a failed request
+#: [fabric-ca-client]
 _DETAIL = LazyRegex(r"^\d.*\] (?=DETAIL: |HINT: )|^\{\".*\}: ")
-#: the time of a log entry. Its hour depends on the program's time zone
+#: the time of a log entry; the hour is ignored because it depends on the program's time zone
 _TIME = LazyRegex(r"\d\d:(?P<minutes>\d\d):(?P<seconds>\d\d)")
 #: the innermost cause of an exception is the last of these lines
 _CAUSED = LazyRegex(r"\s*Caused by: ")
@@ -83,8 +83,8 @@ _TRACEBACK = "Traceback ("
 #: Spring: NestedExceptionUtils.buildMessage
 _NESTED = "nested exception is "
 #: maximum number of lines that continue an error
-_CONTINUED = 3
-#: fields of a JSON entry with its message, from the general to the cause
+_MAX_CONTINUATION_LINES = 3
+#: the fields of a JSON entry that hold its message, from the most general to the most specific
 _MESSAGES = (
     "message",
     "msg",
@@ -100,8 +100,8 @@ _MESSAGES = (
     "throwable",
     "data",
 )
-#: errors that only repeat that the program has ended
-_ENDED = LazyRegex(
+#: errors that only state that the program exited
+_EXITED = LazyRegex(
     r"(?i)\b(?:exit(?:ed)?(?: status| code| with)?|command terminated)\b[^:]*\d+\W*$|\] Aborting$|^npm (?:ERR!|error)"
 )
 
@@ -111,15 +111,17 @@ def remove_escape_codes(text: str) -> str:
     return _ESCAPE.sub("", text) if "\x1b" in text else text
 
 
-#: maximum number of characters of a line that is read. The time for some patterns grows with the square of the length
-_LONGEST = 3000
+#: maximum line length to examine, because some patterns take quadratic time
+_MAX_LINE_LENGTH = 3000
 #: the field in which zap repeats an error with its stack frames
 _VERBOSE = LazyRegex(r' errorVerbose="(?:[^"\\]|\\.)*+"')
 
 
-def shorten_line(line: str, limit: int = _LONGEST) -> str:
-    """Shorten a line in the middle, because many programs put the cause at the end. A private key is removed first,
-    because its end alone would not be recognized as a secret."""
+def shorten_line(line: str, limit: int = _MAX_LINE_LENGTH) -> str:
+    """Shorten a line by cutting out the middle, because many programs put the cause at the end.
+
+    Private keys are removed first, because the end of a key alone would not be recognized as a secret.
+    """
     if len(line) > limit:
         line = PRIVATE_KEY.sub("(private key)", line)
     if len(line) <= limit:
@@ -128,9 +130,10 @@ def shorten_line(line: str, limit: int = _LONGEST) -> str:
 
 
 def without_usage(lines: Iterable[str]) -> list[str]:
-    """The non-empty lines, without escape codes, stack frames and the usage text after an error.
+    """Return the non-empty lines, without escape codes, stack frames or the usage text that follows an error.
 
-    Details that an error announces are indented. A defect gets the name of the function in which it occurred.
+    Details after an error that ends with a colon are indented. A generic runtime error is extended with the name of the
+    function in which it occurred.
     """
     kept_lines: list[str] = []
     is_usage = False
@@ -140,7 +143,7 @@ def without_usage(lines: Iterable[str]) -> list[str]:
         if not is_usage and _has_message(line):
             indentation = " " if kept_lines and _is_announced(line, kept_lines[-1]) else ""
             kept_lines.append(indentation + _DETAIL.sub(" ", line.rstrip()))
-        elif kept_lines and _DEFECT.search(kept_lines[-1]) and (frame := _FUNCTION.match(line)):
+        elif kept_lines and _RUNTIME_ERROR.search(kept_lines[-1]) and (frame := _FUNCTION.match(line)):
             kept_lines[-1] = f"{kept_lines[-1].rstrip('.')} in {frame['function']}"
     return kept_lines
 
@@ -163,30 +166,30 @@ def _without_source_code(lines: Iterable[str]) -> Iterator[str]:
 
 
 def select_tail(lines: Sequence[str]) -> tuple[str, ...]:
-    """The end of a failed container's log. A long stack trace or usage text does not displace the error above it."""
-    return tuple(
-        map(shorten_line, lines if len(lines) <= _KEPT_TAIL else (without_usage(lines) or lines)[-_KEPT_TAIL:])
-    )
+    """Return the end of a failed container's log, without letting a long stack trace or usage text push out the error."""
+    if len(lines) > _KEPT_TAIL:
+        lines = (without_usage(lines) or lines)[-_KEPT_TAIL:]
+    return tuple(map(shorten_line, lines))
 
 
 def is_cut_stack_dump(lines: Sequence[str]) -> bool:
-    """Whether stack frames fill the lines that were read, so that the error is above them."""
+    """Return whether the lines that were read are almost all stack frames, which means that the error is further up."""
     return len(lines) >= TAIL and len(without_usage(lines)) < _KEPT_TAIL
 
 
 def _is_announced(line: str, above: str) -> bool:
-    """Whether a line without indentation has the details of an error that ends with a colon."""
+    """Return whether an unindented line contains the details of a preceding error that ends with a colon."""
     if not above.endswith(":") or not is_error(above):
         return False
     return not (is_continuation(line) or is_error(line) or has_header(line) or line.endswith(":"))
 
 
 def has_header(line: str) -> bool:
-    """Whether a line has the time or the low level of a log entry, or is a command that a shell has traced."""
+    """Return whether a line has a timestamp or a log level below warning, or is a shell trace."""
     return is_calm(line) or _TIME.search(line) is not None or line.startswith("+")
 
 
-#: levels of log entries, the highest first
+#: log levels, most severe first
 _LEVELS = (
     LazyRegex(
         r"(?i)\b(?:panic\w*|fatal|emerg\w*|alert|crit(?:ical)?|FATA|CRIT|PANI)\b|^F\d{4} |\d C \| |^out of memory|^Kernel pid terminated"
@@ -194,7 +197,7 @@ _LEVELS = (
     LazyRegex(r"(?i)\b(?:error|errors|\w*exception|[a-z]+Error(?=[:(])|ERR|ERRO)\b|\.sh: line \d+: |^E\d{4} |\d E \| "),
     LazyRegex(r"(?i)\b(?:warn\w*|WRN)\b|^W\d{4} |\d W \| "),
 )
-#: level of lines without one of these words
+#: the level of lines that match none of these patterns
 CALM = len(_LEVELS)
 WARNING = CALM - 1
 
@@ -203,10 +206,10 @@ def _without_handled_error(line: str) -> str:
     return _ERROR_FIELD.sub("", line) if is_calm(line) else line
 
 
-@lru_cache(maxsize=256)  # the selection of an error asks several times for each line
+@lru_cache(maxsize=256)  # error selection calls this several times per line
 def read_level(line: str) -> int:
-    """The level of a line: 0 for a fatal error, 1 for an error, 2 for a warning, otherwise `CALM`."""
-    if line.startswith("WARN ["):  # geth has a field for the error in entries of all levels
+    """Return a line's level: 0 for a fatal error, 1 for an error, 2 for a warning, and otherwise `CALM`."""
+    if line.startswith("WARN ["):  # geth includes an error field in entries of any level
         return WARNING
     line = _without_handled_error(line)
     return next((level for level, pattern in enumerate(_LEVELS) if pattern.search(line)), CALM)
@@ -229,101 +232,113 @@ _NOTICE = LazyRegex(
     r"No files matching import glob|no_db_file\} for _replicator|-{20}$|"  # CoreDNS; CouchDB; rulers
     r"Scout: could not post report|/telemetry\.polkadot\.io/"  # telemetry
 )
-#: what every healthy Besu node logs. Unlike a notice, it is no hint either when nothing else explains a problem
+#: lines that every healthy Besu node logs; unlike notices, they are not shown even if nothing else explains a problem
 _ROUTINE = LazyRegex(
     r"Forcing (?:price bump|tx-pool-min-gas-price|--bonsai-limit-trie-logs)|Skipping system contract request|"
     r"Did not find udev library|checking [1-9]\d* peers for usefulness"
 )
-#: the end of a complaint that came several times
+#: the suffix that marks a repeated line
 _REPEATED = LazyRegex(r" \((?P<count>\d+) times\)$")
-#: number of equal failures in entries of a low level that are a complaint
-_OFTEN = 2
+#: how often a failure below warning level must be repeated to count as a problem
+_MIN_REPEATS = 2
 
 
 def split_count(line: str) -> tuple[str, int]:
-    """Split a result of `select_complaints` or `select_last_events` into the line and the number of lines like it."""
+    """Split a line from `select_complaints` or `select_last_events` into its text and its repeat count."""
     repeated = _REPEATED.search(line)
     return (line[: repeated.start()], int(repeated["count"])) if repeated else (line, 1)
 
 
 def find_age(line: str, now: float) -> float | None:
-    """The seconds from a log entry until `now` (seconds since the epoch), without whole hours. None if it has no time."""
+    """Return the age of a log entry in seconds, modulo one hour, or None if it has no timestamp.
+
+    `now` is in seconds since the epoch.
+    """
     clock = _TIME.search(line)
     return (now - 60 * int(clock["minutes"]) - int(clock["seconds"])) % 3600 if clock else None
 
 
-#: seconds after which a warning has ended. An entry that seems older than the lines that are read has another time zone
-_OVER = 300.0
+#: Age in seconds after which a warning counts as over. An entry that appears to be older than `OLDEST` predates the
+#: lines that are read, so it must be in a different time zone.
+_WARNING_EXPIRY = 300.0
 OLDEST = 1200.0
 
 
 def is_ended_warning(line: str, now: float) -> bool:
-    """Whether a result of `select_complaints` is no error, and has not been repeated for some minutes."""
-    return (is_calm(line) or read_level(line) == WARNING) and _OVER < (find_age(line, now) or 0) < OLDEST
+    """Return whether a line from `select_complaints` is less severe than an error and has not recurred for a few
+    minutes.
+    """
+    return (is_calm(line) or read_level(line) == WARNING) and _WARNING_EXPIRY < (find_age(line, now) or 0) < OLDEST
 
 
 def is_single_warning(line: str) -> bool:
-    """Whether a result of `select_complaints` is a warning that was not repeated. Most programs log some when they start."""
+    """Return whether a line from `select_complaints` is a one-off warning, as most programs log at startup."""
     return read_level(line) == WARNING and split_count(line)[1] == 1
 
 
 def is_failure(line: str) -> bool:
-    """Whether a line of any level says that something has failed or was refused."""
+    """Return whether a line of any level reports that something failed or was rejected."""
     return _FAILURE.search(line) is not None or FAILED_REQUEST.search(line) is not None
 
 
 def is_complaint(line: str) -> bool:
-    """Whether a running program reports a warning, an error or a failure. Failures of a low level count if they are repeated."""
+    """Return whether a line reports a warning, an error or a failure.
+
+    Failures that are logged below warning level only count if they are repeated.
+    """
     if _ROUTINE.search(line):
         return False
     if is_calm(line):
-        return split_count(line)[1] >= _OFTEN and is_failure(line)
+        return split_count(line)[1] >= _MIN_REPEATS and is_failure(line)
     return (read_level(line) < CALM or is_failure(line)) and not _NOTICE.search(line)
 
 
-#: connection tests of load balancers and kubelets, which end without a word
+#: health checks by load balancers and kubelets, which close the connection without sending anything
 _PROBE = LazyRegex(
     r"(?i)handshake.*\bEOF\b|connection reset by peer(?!.* upstream)|closed network connection|context canceled|send closeNotify|SSL handshake failure$"
 )
 
 
 def is_probe(line: str) -> bool:
-    """Whether a line is about a connection that was only opened and closed."""
+    """Return whether a line is about a connection that was merely opened and closed."""
     return _PROBE.search(line) is not None
 
 
-#: parts of a line that differ each time: hashes, hexadecimal counters (Fabric numbers its entries), durations, other numbers
+#: the variable parts of a line: hashes, hexadecimal counters (Fabric numbers its entries), durations and other numbers
 _VARIABLE = LazyRegex(r"(?i)0x[0-9a-f]+|\b[0-9a-f]{8,}\b|\b(?=[a-f]*\d)[0-9a-f]{3,}\b|\d+(?:\.\d+)?[mµn]?s\b|\d+")
-#: maximum number of different complaints that are kept of one log
+#: maximum number of distinct warnings and errors that are kept per log
 COMPLAINTS = 8
 
 
 def mask_numbers(line: str) -> str:
-    """Replace the times, numbers and hashes in a line, so that its repetitions are equal."""
+    """Mask the times, numbers and hashes in a line, so that repetitions of the line compare equal."""
     return _VARIABLE.sub("#", line)
 
 
-#: number of characters at the end of a message that show that a text repeats it
-_ENDING = 40
+#: how many characters from the end of a message must appear in a text for it to count as a repetition
+_SUFFIX_LENGTH = 40
 
 
 def is_repeated_in(message: str, text: str) -> bool:
-    """Whether a text has the end of a message, apart from its times and numbers."""
-    return mask_numbers(message).rstrip('."')[-_ENDING:] in mask_numbers(text)
+    """Return whether `text` contains the end of `message`, ignoring times and numbers."""
+    return mask_numbers(message).rstrip('."')[-_SUFFIX_LENGTH:] in mask_numbers(text)
 
 
-#: maximum number of characters that are kept of a continuing line
+#: maximum number of characters to keep from a continuation line
 _LONG_LINE = 300
 
 
-#: fields of an entry on lines of their own [HAProxy's client; hclog]
+#: fields that are logged on separate lines [HAProxy's client; hclog]
 _FIELD = LazyRegex(r"\s*(?:msg|line|err(?:or)?)=")
 #: hclog puts a bar before each line of a value
 _MARGIN = LazyRegex(r"^\s*(?:\| ?(?:\\t)?)?")
 
 
 def _can_continue(line: str) -> bool:
-    """Whether a line begins a warning or an error in plain text. Entries with fields have only one line."""
+    """Return whether a line starts a plain-text warning or error, which may span several lines.
+
+    Structured entries always fit on one line.
+    """
     if not _TIME.search(line) or line.startswith(("{", *_FIELDS)) or _HEADERS.fullmatch(f"{line} "):
         return False
     return is_complaint(line)
@@ -335,57 +350,59 @@ _GRPC_LINES = 8
 
 
 def _find_open_entry(entries: list[str]) -> int | None:
-    """The position of the entry before the lines of a gRPC address."""
+    """Return the index of the entry that starts a multi-line gRPC address, or None."""
     positions = range(len(entries) - 1, max(len(entries) - 1 - _GRPC_LINES, -1), -1)
     return next((position for position in positions if entries[position].endswith("connect to {")), None)
 
 
 def _join_entry_lines(lines: Iterable[str]) -> list[str]:
-    """Join each warning or error that has a time with the first lines below it that do not begin another entry."""
+    """Join each timestamped warning or error with its first few continuation lines."""
     entries: list[str] = []
-    room = 0
+    lines_left = 0
     for line in lines:
         if line.startswith(_GRPC_ERROR) and (start := _find_open_entry(entries)) is not None:
             entries[start:] = [entries[start].removesuffix(" to {") + line.removeprefix("}. Err")]
-        elif not room or _begins_entry(line):
+        elif not lines_left or _starts_entry(line):
             entries.append(line)
-            room = _CONTINUED if _can_continue(line) else 0
+            lines_left = _MAX_CONTINUATION_LINES if _can_continue(line) else 0
         elif _adds_to_entry(line, entries[-1]):
             text = extract_message(_MARGIN.sub("", line))
             entries[-1] = _continue_entry(entries[-1], text)
-            if not text.endswith(("=", ":")):  # an announcement says nothing
-                room -= 1
+            if not text.endswith(("=", ":")):  # a line that only introduces the next one does not count
+                lines_left -= 1
     return entries
 
 
-def _begins_entry(line: str) -> bool:
-    return bool(has_header(line) or _CAUSED.match(line) or (_ANOTHER.match(line.strip()) and not _FIELD.match(line)))
+def _starts_entry(line: str) -> bool:
+    return bool(has_header(line) or _CAUSED.match(line) or (_NEW_ENTRY.match(line.strip()) and not _FIELD.match(line)))
 
 
 def _adds_to_entry(line: str, entry: str) -> bool:
     if line.startswith(_TRACEBACK) or is_wrapper(line):
         return False
-    return line[-_ENDING:] not in entry and bool(_MARGIN.sub("", line))
+    return line[-_SUFFIX_LENGTH:] not in entry and bool(_MARGIN.sub("", line))
 
 
 def _continue_entry(entry: str, text: str) -> str:
     shortened = text if len(text) < _LONG_LINE else f"{text[:_LONG_LINE]} …"
     if entry.endswith((":", ".", "}", "=")):
         return f"{entry} {shortened}"
-    return f"{entry}: {shortened}" if _PYTHON.match(text) else f"{entry}; {shortened}"
+    return f"{entry}: {shortened}" if _PYTHON_EXCEPTION.match(text) else f"{entry}; {shortened}"
 
 
-#: HAProxy ends its complaints about a backend
+#: HAProxy's report that a backend has recovered, which cancels its earlier errors
 _RECOVERY = LazyRegex(r"Server (?P<backend>[^\s/]+)/\S+ is UP")
 
 
 def select_complaints(
     lines: Iterable[str], ignored: Collection[str] = (), mentions: Collection[str] = ()
 ) -> dict[str, str]:
-    """The different warnings and errors of a running program, each with its last line and the number of lines like it.
+    """Return the distinct warnings and errors in a running program's log, each as its last occurrence with a repeat
+    count.
 
-    The keys are the lines without times and numbers. `ignored` has the keys of complaints that programs without a problem
-    have too. With `mentions`, a complaint must contain one of them. The last line of an error is followed by its innermost cause.
+    The keys are the lines with times and numbers masked. `ignored` contains the keys of lines that healthy programs
+    also log. If `mentions` is given, a line must contain one of these strings. An error's innermost cause is appended
+    to it.
     """
     complaints = []
     for key, (text, count) in _count_complaints(_join_entry_lines(without_usage(lines))).items():
@@ -398,7 +415,7 @@ def select_complaints(
 
 
 def _count_complaints(entries: list[str]) -> dict[str, tuple[str, int]]:
-    """The last line and the count of each complaint, in the order of these lines."""
+    """Return the last occurrence and the count of each warning or error, ordered by last occurrence."""
     complaints: dict[str, tuple[str, int]] = {}
     key = ""
     for line in entries:
@@ -414,7 +431,7 @@ def _count_complaints(entries: list[str]) -> dict[str, tuple[str, int]]:
         elif _reports_problem(line):
             key = mask_numbers(line)
             complaints[key] = line, complaints.pop(key, ("", 0))[1] + 1
-        elif _ANOTHER.match(line.strip()):
+        elif _NEW_ENTRY.match(line.strip()):
             key = ""
     return complaints
 
@@ -428,7 +445,7 @@ def _add_count(line: str, count: int) -> str:
 
 
 def select_last_events(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, ...]:
-    """The last different lines of a program, each with the number of lines like it."""
+    """Return the last `limit` distinct lines of a log, each with its repeat count."""
     events: dict[str, tuple[str, int]] = {}
     for line in without_usage(lines):
         key = mask_numbers(line)
@@ -437,12 +454,14 @@ def select_last_events(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
 
 
 def select_harmless_events(lines: Iterable[str]) -> tuple[str, ...]:
-    """The last events of a program in whose log `select_complaints` finds nothing, without the complaints that it has rejected."""
+    """Return the last lines of a log in which `select_complaints` found nothing, omitting the errors that it filtered
+    out.
+    """
     events = select_last_events(line for line in lines if not _ROUTINE.search(line))
     return tuple(line for line in events if not is_complaint(line))
 
 
-#: errors that only repeat that a program or a part of it does not start [Spring; picocli; Corda]
+#: errors that only restate that a program or one of its components failed to start [Spring; picocli; Corda]
 _WRAPPER = LazyRegex(
     r"(?i)[Ee]rror(?:s|\(s\))? found in configuration|BeanCreationException|during context initialization|ExecutionException: *$|\bfailed to start\b[^:]*$|"
     r"Could not create the Java Virtual Machine|A fatal exception has occurred|\bfailed to (?:stop|close|shut ?down)\b|"
@@ -455,19 +474,19 @@ _WRAPPER = LazyRegex(
 
 
 def is_wrapper(line: str) -> bool:
-    """Whether an error only repeats that the program does not start."""
+    """Return whether an error only restates that the program failed to start."""
     return _WRAPPER.search(line) is not None
 
 
-@lru_cache(maxsize=256)  # the selection of an error asks several times for each line
+@lru_cache(maxsize=256)  # error selection calls this several times per line
 def is_calm(line: str) -> bool:
-    """Whether a log entry has a level below that of a warning."""
-    return _CALM.search(line) is not None
+    """Return whether a log entry's level is below warning."""
+    return _BELOW_WARNING.search(line) is not None
 
 
-@lru_cache(maxsize=256)  # the selection of an error asks several times for each line
+@lru_cache(maxsize=256)  # error selection calls this several times per line
 def is_error(line: str) -> bool:
-    """Whether a line reports an error. That an object does not exist yet is none."""
+    """Return whether a line reports an error. kubectl's NotFound for an object that does not exist yet is not counted."""
     return (
         _ERROR.search(_without_handled_error(line)) is not None
         and not _NO_ERROR.search(line)
@@ -475,31 +494,32 @@ def is_error(line: str) -> bool:
     )
 
 
-#: last messages that refer to an earlier one, or that may follow from an earlier failed connection
+#: final messages that refer to an earlier one, or that may result from an earlier connection failure
 _CONSEQUENCE = LazyRegex(
     r"(?i)\b(?:above|previous|earlier) (?:err|log|mess)|\bsee\b|unrecoverable|exiting|terminat|abort|stopp|"
     r"conn|time(?:d )?out|deadline|dial|reach|unavailable|retr(?:y|ies)|attempts|giving up"
 )
-#: number of words from which a program's last message can stand alone
-_SENTENCE = 5
+#: minimum number of words for a program's final message to be self-explanatory
+_MIN_SENTENCE_WORDS = 5
 
 
 def _has_own_reason(line: str) -> bool:
     message = extract_message(line)
-    return len(message.split()) >= _SENTENCE and not (
-        is_wrapper(line) or _ENDED.search(line) or _CONSEQUENCE.search(message)
+    return len(message.split()) >= _MIN_SENTENCE_WORDS and not (
+        is_wrapper(line) or _EXITED.search(line) or _CONSEQUENCE.search(message)
     )
 
 
 def without_survived_problems(lines: Sequence[str]) -> list[str]:
-    """Remove the problems after which a program logged normal entries, and then ended with a message of its own.
+    """Remove the problems that a program survived before it exited for a different reason.
 
-    A fatal error displaces earlier errors and warnings. A last line without a level only displaces warnings.
+    A problem counts as survived if normal entries follow it. A final fatal error supersedes earlier errors and
+    warnings, whereas a final line without a level only supersedes warnings.
     """
     start = next((number for number in range(len(lines), 0, -1) if is_calm(lines[number - 1])), 0)
     last_reasons = list(filter(_has_own_reason, lines[start:])) if start else []
     if any(read_level(line) == 0 for line in last_reasons):
-        # an earlier fatal error has ended another command of a script
+        # keep earlier fatal errors, which come from other commands in the same script
         return [line for line in lines[:start] if is_calm(line) or read_level(line) == 0] + list(lines[start:])
     if last_reasons and last_reasons[-1] == lines[-1] and not has_header(lines[-1]):
         return [line for line in lines[:start] if read_level(line) != WARNING] + list(lines[start:])
@@ -507,7 +527,7 @@ def without_survived_problems(lines: Sequence[str]) -> list[str]:
 
 
 def _join_quoted_output(lines: list[str]) -> list[str]:
-    """Join an error that quotes the output of a tool with the end of this output, which has the tool's own error."""
+    """Join an error that quotes a tool's output with the part of that output that contains the tool's own error."""
     end = next((number for number, line in enumerate(lines) if line == '"'), 0)
     start = next(
         (number for number in range(end - 1, -1, -1) if lines[number].count('"') % 2 and is_error(lines[number])), end
@@ -515,18 +535,20 @@ def _join_quoted_output(lines: list[str]) -> list[str]:
     if start == end:
         return lines
     output = [line.strip() for line in lines[start + 1 : end] if not line.startswith("+")]
-    quoted_lines = [line for line in output if is_error(line) or is_failure(line)][:_CONTINUED] or output[-_CONTINUED:]
+    quoted_lines = [line for line in output if is_error(line) or is_failure(line)][:_MAX_CONTINUATION_LINES] or output[
+        -_MAX_CONTINUATION_LINES:
+    ]
     return [*lines[:start], " ".join((lines[start], *quoted_lines)) + '"', *lines[end + 1 :]]
 
 
 def select_error_lines(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, ...]:
-    """The last lines with errors, or the last lines if there are none. At most `limit`, in the order of the log.
+    """Return up to `limit` of the last error lines in log order, or the last lines if there are no errors.
 
-    The first error of the last series is always kept, even if `limit` errors follow it.
+    The first error of the last series is always included, even if `limit` errors follow it.
     """
     log = without_survived_problems(_join_quoted_output(without_usage(lines)))
     errors = _find_errors(log)
-    specific_errors = [line for line in errors if not _ENDED.search(line)]
+    specific_errors = [line for line in errors if not _EXITED.search(line)]
     if not specific_errors:
         return _select_last_lines(log, errors, limit)
     end = len(log) - log[::-1].index(specific_errors[-1])
@@ -536,7 +558,7 @@ def select_error_lines(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
     introduction = _find_introduction(log[: log.index(specific_errors[0])], specific_errors)
     chosen_lines = tuple(
         dict.fromkeys(
-            (*introduction, *specific_errors, *_continuation_lines(log[end:]), *_find_last_failure(log[end:]))
+            (*introduction, *specific_errors, *_list_continuation_lines(log[end:]), *_find_last_failure(log[end:]))
         )
     )
     if log[start] in chosen_lines[-limit:]:
@@ -546,7 +568,10 @@ def select_error_lines(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
 
 
 def _select_last_lines(log: list[str], errors: list[str], limit: int) -> tuple[str, ...]:
-    """The end of a log without a specific error. Its last failure is kept, because lines about the shutdown may follow it."""
+    """Return the end of a log that has no specific error.
+
+    The last failure is always included, because shutdown messages may follow it.
+    """
     failures = [line for line in log if is_failure(line) and not is_calm(line)]
     last_lines = tuple(dict.fromkeys(errors or log))[-limit:]
     if failures and failures[-1] not in last_lines:
@@ -555,7 +580,7 @@ def _select_last_lines(log: list[str], errors: list[str], limit: int) -> tuple[s
 
 
 def _find_last_failure(below: list[str]) -> list[str]:
-    """The last failure below the errors, or else a server's response below its heading."""
+    """Return the last failure after the errors, or else a server response that follows a heading."""
     failures = [line for line in below if is_failure(line) and not has_header(line)]
     if not failures and len(below) > 1 and below[-2].endswith(":") and not has_header(below[-1]):
         return below[-1:]
@@ -563,19 +588,20 @@ def _find_last_failure(below: list[str]) -> list[str]:
 
 
 def _find_introduction(above: list[str], errors: list[str]) -> list[str]:
-    """The lines above the first error that may have its cause."""
+    """Return the lines before the first error that may contain its cause."""
     if all(map(is_wrapper, errors)):
         return _find_wrapped_cause(above)
-    if not above or is_calm(line := above[-1]):
+    if not above or is_calm(above[-1]):
         return []
-    ending = errors[0][-_ENDING // 2 :]  # a library may log the same error with the name of the request
+    line = above[-1]
+    ending = errors[0][-_SUFFIX_LENGTH // 2 :]  # a library may log the same error along with the request's name
     return [line] if is_failure(line) or read_level(line) == WARNING or line.endswith(ending) else []
 
 
 def _find_wrapped_cause(above: list[str]) -> list[str]:
-    """The last warnings above errors that name no cause, or else the closest line."""
-    troubled_lines = [line for line in above if not is_calm(line) and not is_wrapper(line)]
-    warnings = [line for line in troubled_lines if read_level(line) < CALM]
+    """Return the last warnings before errors that give no cause, or else the closest line."""
+    notable_lines = [line for line in above if not is_calm(line) and not is_wrapper(line)]
+    warnings = [line for line in notable_lines if read_level(line) < CALM]
     if warnings:
         return warnings[-2:]
     nearby_lines = [line for line in above[-2:] if not is_calm(line) and not is_continuation(line)]
@@ -583,57 +609,60 @@ def _find_wrapped_cause(above: list[str]) -> list[str]:
 
 
 def is_continuation(line: str) -> bool:
-    """Whether a line is indented or an item of a list, so that it belongs to the line above it."""
+    """Return whether a line is indented or a list item, and therefore continues the previous line."""
     return line[:1].isspace() or line.startswith(("* ", "- "))
 
 
 def _find_errors(lines: list[str]) -> list[str]:
-    """The lines with errors. One that ends with a colon is followed by the lines that continue it."""
+    """Return the error lines, including the continuation lines of any error that ends with a colon."""
     errors: list[str] = []
     for number, line in enumerate(lines):
         if not is_error(line):
             continue
         errors.append(line)
         if line.endswith(":"):
-            errors += takewhile(is_continuation, lines[number + 1 : number + 1 + _CONTINUED])
+            errors += takewhile(is_continuation, lines[number + 1 : number + 1 + _MAX_CONTINUATION_LINES])
     return list(dict.fromkeys(errors))
 
 
-def _continuation_lines(below: list[str]) -> list[str]:
-    """The lines that continue an error: indented ones, or a single one without the beginning of a log entry."""
+def _list_continuation_lines(below: list[str]) -> list[str]:
+    """Return the lines that continue an error: indented lines, or a single line that does not start a new entry."""
     continuation: list[str] = []
-    for line in below[:_CONTINUED]:
-        if _ANOTHER.match(line.strip()) or _ENDED.search(line) or (continuation and not line[0].isspace()):
+    for line in below[:_MAX_CONTINUATION_LINES]:
+        if _NEW_ENTRY.match(line.strip()) or _EXITED.search(line) or (continuation and not line[0].isspace()):
             break
         continuation.append(line)
     return continuation
 
 
 #: the last line of a traceback: the class of the exception and its message
-_PYTHON = LazyRegex(r"(?:\w+\.)*\w*(?:Error|Exception)(?:: |$)|(?:\w+\.)+[A-Z]\w+: ")
+_PYTHON_EXCEPTION = LazyRegex(r"(?:\w+\.)*\w*(?:Error|Exception)(?:: |$)|(?:\w+\.)+[A-Z]\w+: ")
 
 
 def find_innermost_cause(lines: Iterable[str]) -> str:
-    """The last "Caused by" line without these words, the last line of a Python traceback, or the last nested exception of
-    Spring. Empty if there is none."""
+    """Return the innermost cause of an exception, or an empty string if there is none.
+
+    This is the text of the last "Caused by" line, the last line of a Python traceback, or Spring's last nested
+    exception.
+    """
     lines = tuple(lines)
     causes = [line for line in lines if _CAUSED.match(line)]
     if causes:
         return _CAUSED.sub("", causes[-1])
-    if any(line.startswith(_TRACEBACK) for line in lines) and _PYTHON.match(lines[-1]):
+    if any(line.startswith(_TRACEBACK) for line in lines) and _PYTHON_EXCEPTION.match(lines[-1]):
         return lines[-1]
     nested = [line.rpartition(_NESTED)[2] for line in lines if _NESTED in line]
     return nested[-1].strip() if nested else ""
 
 
-#: first fields of entries in the format key=value
+#: the fields with which a key=value entry can start
 _FIELDS = ("time=", "ts=", "level=", "msg=", "t=")
-#: message and error of an entry in the format key=value [logrus, zap, slog, klog]
+#: the message and error of a key=value entry [logrus, zap, slog, klog]
 _PAIRS = LazyRegex(r'(?:^|\s)(?:msg|err|error|reason)=(?:"(?P<quoted>(?:[^"\\]|\\.)*)"|(?P<plain>\S+))')
-#: an entry of klog after its header, if it has no fields that name objects
+#: the body of a klog entry that has no fields identifying objects
 _STRUCTURED = LazyRegex(r'"(?P<message>[^"]+)" err="(?P<error>(?:[^"\\]|\\.)+)"(?: logger="[^"]*")?$')
-#: time, level and source at the beginning of entries: klog; geth; Besu; Fabric; Corda; MySQL; Emissary; Calico; CouchDB; Tessera;
-#: zap; Indy; Envoy; HAProxy; others begin with the time
+#: The time, level and source at the start of an entry. In order: klog, geth, Besu, Fabric, Corda, MySQL, Emissary,
+#: Calico, CouchDB, Tessera, zap, Indy, Envoy, HAProxy, and any other format that starts with the time.
 _HEADERS = LazyRegex(
     r"[IEWF]\d{4} [\d:.]+\s+\d+ [\w.-]+:\d+\] "
     r"|(?:DEBUG|INFO|ERROR|WARN|FATAL|CRIT) ?\[[\d|:.-]+\] "
@@ -652,20 +681,20 @@ _HEADERS = LazyRegex(
     r"|\[(?:ALERT|WARNING|NOTICE)\] +(?:\d+/\d+ )?\(\d+\) : "
     r"|\d{4}[-/]\d\d[-/]\d\d[T ][\d:.,]+(?:Z|[+-]\d\d:?\d\d)? +(?:UTC \[\d+\] )?(?:[CEWI] \| )?"
 )
-#: identifiers that client-go, Corda and Karpenter add to a message. They would displace it in a quotation
+#: identifiers that client-go, Corda and Karpenter add to a message, and that would crowd it out of a quotation
 _CONTEXT = LazyRegex(
     r"Event\(v1\.ObjectReference\{[^{}]*\}\): | \[errorCode=[^\]]*\]| \{(?:fiber-id|flow-id|actor_id|"
     r"invocation_id)=[^{}]*\}| \{\}$|\t\{\"commit\": (?!.*\"error\": ).*\}$"
 )
 
 
-#: a JSON body in a quoted text, and its fields with messages
+#: a JSON body within quoted text, and its message fields
 _QUOTED_BODY = LazyRegex(r'"\{\\+".*\}"')
 _BODY_MESSAGE = LazyRegex(r'(?i)"message\\+": ?\\+"(.+?)\\+"[,}]')
 
 
 def _shorten_quoted_body(text: str) -> str:
-    """Replace the escaped JSON body of a server's answer with its messages."""
+    """Replace the escaped JSON body of a server's response with the messages that it contains."""
     return _QUOTED_BODY.sub(lambda body: ": ".join(_BODY_MESSAGE.findall(body[0])) or body[0], text)
 
 
@@ -675,7 +704,7 @@ def _unescape_value(text: str) -> str:
 
 
 def extract_message(line: str) -> str:
-    """The message of a log entry, without its time, level and source. Entries may be JSON or have the format key=value."""
+    """Return a log entry's message without its time, level and source. JSON and key=value entries are supported."""
     repeated = _REPEATED.search(line)
     if repeated:
         return extract_message(line[: repeated.start()]) + repeated[0]
@@ -685,7 +714,8 @@ def extract_message(line: str) -> str:
             for pair in _PAIRS.finditer(line)
         ]
         return ": ".join(dict.fromkeys(parts)) if parts else line
-    header = _HEADERS.match(line := _CONTEXT.sub("", line))
+    line = _CONTEXT.sub("", line)
+    header = _HEADERS.match(line)
     line = line[header.end() :] if header and header.end() < len(line) else line
     structured = _STRUCTURED.match(line)
     if structured:
@@ -696,7 +726,7 @@ def extract_message(line: str) -> str:
 
 
 def _list_json_messages(text: str) -> list[str]:
-    """The messages in a JSON entry and in its objects. Empty if the text is no JSON."""
+    """Return the messages in a JSON entry and its nested objects, or an empty list if the text is not JSON."""
     try:
         entry = json.loads(text)
     except ValueError:

@@ -1,1 +1,1 @@
-"""The meaning of messages that other programs write. Rules ask here and contain no tables of their own."""
+"""Interpret the messages of other programs, so that the rules need no pattern tables of their own."""

@@ -1,6 +1,7 @@
-"""The messages with which a cluster's admission refuses a pod, and the fields of the preset that answer them.
+"""Recognize why admission control rejected a pod, and suggest the preset fields that fix it.
 
-The diagnosis reads these messages in events. A deployment gets the same ones from a dry run before its first change.
+The diagnosis finds these messages in events. A deployment gets the same messages from a dry run before it changes
+anything.
 """
 
 from __future__ import annotations
@@ -22,8 +23,11 @@ from bevel_tui.records.text.quantities import number
 
 
 class AdmissionRefusal(NamedTuple):
-    """A refusal by an admission plugin: the pattern of its message, the finding's code, the reason, and the arguments
-    for kubectl."""
+    """One kind of rejection by an admission plugin.
+
+    `words` matches the message, `code` is the finding's code, `why` is a template for the reason, and `arguments` is a
+    template for the kubectl arguments.
+    """
 
     words: re.Pattern[str]
     code: str
@@ -37,12 +41,12 @@ def _read_refusals() -> tuple[AdmissionRefusal, ...]:
     return tuple(AdmissionRefusal(re.compile(entry.pop("words")), **entry) for entry in entries)
 
 
-#: reasons of a policy that could not be evaluated, and says nothing about the pod
+#: messages from a policy that could not be evaluated, which reveal nothing about the pod
 _BROKEN_POLICY = LazyRegex(
     r"(?i)(?:failed|unable) to (?!verify)|.*\bdial tcp |error \w+ing |compilation error|expression .* resulted in error|internal error"
 )
 
-#: violations that the level baseline refuses too [pod-security-admission/policy]
+#: violations that the baseline level also rejects [pod-security-admission/policy]
 _BEYOND_BASELINE = LazyRegex(
     r'"baseline:|hostPath|host namespaces|hostPort|hostProcess|privileged \(|procMount|forbidden (?:sysctls|AppArmor)|seLinuxOptions'
     r'|"Unconfined"|must not include (?:"\w+", )*"(?!(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE'
@@ -54,9 +58,11 @@ _INJECTED = LazyRegex(
     r"\b(?:istio-(?:proxy|init|validation)|linkerd-(?:proxy|init)|kuma-(?:sidecar|init)|consul-dataplane|daprd|vault-agent(?:-init)?)(?![\w-])"
 )
 
-_HARDEN = "Pods of Fabric and Besu have a restricted security context with `defaults: 2026` in the preset."
-_NO_HOST_PATH = "A Fabric peer needs no host path if its chaincodes are `external` and its organization is closed."
-#: what a policy is about, by words in its name or message, and the field of the preset for it
+_HARDEN = "Set `defaults: 2026` in the preset to give Fabric and Besu pods a restricted security context."
+_NO_HOST_PATH = (
+    "A Fabric peer does not need a hostPath volume if its chaincodes are `external` and its organization is closed."
+)
+#: keywords in a policy's name or message, each with advice on the relevant preset field
 _FIELDS = (
     (r"(?i)latest|\btags?\b|digest", "Replace the images with `pods.images` in the preset."),
     (
@@ -85,14 +91,15 @@ _ADVICE = {
 
 
 def find_refusal(message: str) -> AdmissionRefusal | None:
-    """Return the kind of refusal in a message of the API server. None if it is unknown."""
+    """Return the kind of rejection in an API server message, or None if it is not recognized."""
     return next((refusal for refusal in _read_refusals() if refusal.words.search(message)), None)
 
 
 def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, account: str = "default") -> Problem:
-    """Explain a message that `refusal` matches. `account` is the ServiceAccount of the pod.
+    """Explain a message that `refusal` matches. `account` is the pod's ServiceAccount.
 
-    The cause is a clause, and the command has only the arguments for kubectl in the namespace.
+    In the result, the cause is a clause, and the command contains only the arguments for running kubectl in the
+    namespace.
     """
     match = refusal.words.search(message)
     parts = {
@@ -105,27 +112,27 @@ def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, acc
         "hint": _NO_HOST_PATH if "hostPath" in message else _HARDEN,
     }
     parts |= {key: extract_core_message(value) for key, value in (match.groupdict() if match else {}).items() if value}
-    raised = _quota_arguments(message) if refusal.code == "QUOTA" else ""
+    raised = _build_quota_patch(message) if refusal.code == "QUOTA" else ""
     remedy = _choose_remedy(refusal.code, parts, match[0] if match else "")
     injected = _INJECTED.search(parts["words"])
     if injected:
-        own_way = (
-            f"Container {injected[0]} comes from an injector, so the preset cannot change it. Ask the injector's owner to make it "
-            f"comply, or turn injection off for namespace {namespace}."
+        injector_advice = (
+            f"Container {injected[0]} is injected, so the preset cannot change it. Ask the injector's owner to make it "
+            f"comply, or disable injection for namespace {namespace}."
         )
-        remedy = f"{own_way} {remedy}" if refusal.code == "POD-SECURITY" else own_way
+        remedy = f"{injector_advice} {remedy}" if refusal.code == "POD-SECURITY" else injector_advice
     return Problem(
         refusal.why.format(**parts), remedy, code=refusal.code, command=raised or refusal.arguments.format(**parts)
     )
 
 
 def find_least_level(message: str) -> str:
-    """Return the strictest Pod Security level that admits a pod which was refused with this message."""
+    """Return the strictest Pod Security level that would admit a pod that was rejected with this message."""
     return "privileged" if _BEYOND_BASELINE.search(message) else "baseline"
 
 
 def _find_least_constraint(message: str) -> str:
-    """The strictest of OpenShift's constraints that allows what the message names."""
+    """Return the strictest OpenShift security context constraint that allows everything that the message lists."""
     if re.search(r"Privileged containers|Host (?:network|ports|PID|IPC)|capability may not be added", message):
         return "privileged"
     return "hostmount-anyuid" if "hostPath" in message else "anyuid"
@@ -135,13 +142,13 @@ def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
     namespace = parts["ns"]
     if "scopes" in parts:
         return (
-            "Use another PriorityClass (`pods.priority_class` in the preset), or create a ResourceQuota for these scopes "
+            "Use a different PriorityClass (`pods.priority_class` in the preset), or create a ResourceQuota for these scopes "
             f"in namespace {namespace}."
         )
     if "priority" in parts:
-        return "Create the PriorityClass, or correct `pods.priority_class` in the preset."
+        return "Create the PriorityClass, or fix `pods.priority_class` in the preset."
     if code == "POD-SECURITY":
-        label = f"The strictest level that admits them is {parts['level']}. Label the namespace: pod-security.kubernetes.io/enforce={parts['level']}."
+        label = f"The strictest level that admits the pods is {parts['level']}. Label the namespace with pod-security.kubernetes.io/enforce={parts['level']}."
         return f"{label} {parts['hint']}"
     if code == "WH-DENIED":
         return _advise_on_denial(parts, reason)
@@ -150,25 +157,26 @@ def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
 
 def _advise_on_denial(parts: dict[str, str], reason: str) -> str:
     if _BROKEN_POLICY.match(parts["words"]):
-        return NO_REMEDY + " The policy or webhook reports an error of its own, so check its configuration and its log."
+        return NO_REMEDY + " The policy or webhook itself is failing, so check its configuration and its log."
     rule = f"policy {parts['policy']}" if "policy" in parts else f"webhook {parts['webhook']}"
     about = reason.removeprefix("blocked due to the following policies").rpartition("denied the request")[2]
     fields = [advice for words, advice in _FIELDS if re.search(words, about)]
-    change = " ".join(fields) or "Change the pods with `pods` in the preset, or else with `pods.roles.ROLE.values`."
-    return f"The pods must comply with {rule}. {change} Otherwise, ask its owner to exclude namespace {parts['ns']} from it."
+    change = " ".join(fields) or "Adjust them under `pods` in the preset, or else with `pods.roles.ROLE.values`."
+    return f"The pods must comply with {rule}. {change} Alternatively, ask the rule's owner to exempt namespace {parts['ns']}."
 
 
 #: plugin/pkg/admission/resourcequota: "exceeded quota: Q, requested: pods=1, used: pods=4, limited: pods=4"
 _EXCEEDED = LazyRegex(r"exceeded quota: (?P<quota>[^,]+), requested: (?P<requested>.+), used: (?P<used>.+), limited: ")
 
 
-#: minimum for the number of pods, because the message does not count the pods that wait behind the refused one
-_PODS = 20
+#: minimum pod quota to suggest, because the message does not count the pods queued behind the rejected one
+_MIN_POD_QUOTA = 20
 
 
-def _quota_arguments(message: str) -> str:
-    """Arguments for kubectl that raise a quota to twice the required amount. Empty if the message does not contain
-    it."""
+def _build_quota_patch(message: str) -> str:
+    """Return the kubectl arguments that raise a quota to twice the required amount, or "" if the message has no
+    amounts.
+    """
     match = _EXCEEDED.search(message)
     if match is None:
         return ""
@@ -177,7 +185,7 @@ def _quota_arguments(message: str) -> str:
     if None in (*requested.values(), *used.values()):
         return ""
     hard = {
-        key: format_quantity(max(2 * ((value or 0) + (used.get(key) or 0)), _PODS if key == "pods" else 0))
+        key: format_quantity(max(2 * ((value or 0) + (used.get(key) or 0)), _MIN_POD_QUOTA if key == "pods" else 0))
         for key, value in requested.items()
     }
     return f"patch resourcequota {match['quota']} -p '{json.dumps({'spec': {'hard': hard}}, separators=(',', ':'))}'"
@@ -198,12 +206,12 @@ _UNSPECIFIED = LazyRegex(
     r"(?:failed quota: (?P<quota>[\w.-]+): )?must specify (?P<needed>[\w.]+(?:,[\w.]+)*)(?P<more>.*)"
 )
 _RESOURCE = LazyRegex(r"\b(?P<part>requests|limits)\.(?P<resource>[\w.-]+)")
-#: defaults for containers without their own settings. They are enough for the scripts and sidecars of ledger nodes
+#: default (request, limit) for containers that set none, sized for the scripts and sidecars of ledger nodes
 _DEFAULTS = {"cpu": ("100m", "1"), "memory": ("256Mi", "2Gi"), "ephemeral-storage": ("256Mi", "4Gi")}
 
 
 def advise_limit_range(message: str, namespace: str | None) -> Remedy | None:
-    """A LimitRange with defaults, for containers that lack the resources that a quota requires."""
+    """Suggest a LimitRange with defaults if containers do not specify the resources that a quota requires."""
     match = _UNSPECIFIED.search(message)
     resources = {each["resource"] for each in _RESOURCE.finditer(match[0])} if match else set()
     if match is None or not resources or not resources <= _DEFAULTS.keys():
@@ -214,9 +222,10 @@ def advise_limit_range(message: str, namespace: str | None) -> Remedy | None:
     limit_range = {"apiVersion": "v1", "kind": "LimitRange", "metadata": {"name": "container-defaults"}}
     document = json.dumps({**limit_range, "spec": {"limits": [container]}}, separators=(",", ":"))
     quota = f"ResourceQuota {match['quota']}" if match["quota"] else "A ResourceQuota in the namespace"
+    required = ", ".join(sorted({each[0] for each in _RESOURCE.finditer(match[0])}))
     return Remedy(
-        f"{quota} requires {', '.join(sorted({each[0] for each in _RESOURCE.finditer(match[0])}))} for every container. Create a LimitRange "
-        "with defaults. The LimitRange also applies to init containers and sidecars, for which charts often set no values. Kubernetes then creates "
-        "the pods automatically. With `pods.size` in the preset, all containers of Fabric and Besu have CPU and memory.",
+        f"{quota} requires {required} for every container. Create a LimitRange with defaults, which also covers init containers "
+        "and sidecars, for which charts often set no values. Kubernetes then creates the pods automatically. For Fabric and Besu, "
+        "`pods.size` in the preset sets CPU and memory on all containers.",
         f"echo '{document}' | {kubectl(namespace, 'create -f -')}",
     )

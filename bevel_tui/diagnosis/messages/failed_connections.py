@@ -1,4 +1,4 @@
-"""Recognize the messages of failed connections and of failed name lookups."""
+"""Recognize error messages about failed connections and failed DNS lookups."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.records.findings import Finding
 
-#: TCP has connected, so routes and closed ports are not the cause [Go: net/http]
+#: the TCP connection succeeded, so routing and closed ports are ruled out [Go: net/http]
 SLOW_HANDSHAKE = "TLS handshake timeout"
 LOCAL_ADDRESS = LazyRegex(r"(?i)\b127\.\d+\.\d+\.\d+:\d|\blocalhost(?::| port )\d|\[::1\]:\d")
 _FAILED = LazyRegex(
     r"(?i)connection (?:refused|reset|timed out|error)|i/o timeout|timed? ?out|deadline exceeded|no route to host|host is down|unreachable|ECONNREFUSED|"
     r"ETIMEDOUT|EHOSTUNREACH|(?:failed|unable|cannot|could not) to connect|connect call failed|connection attempt"
 )
-#: errors of TLS and of other protocols, which need a working connection
+#: TLS and other protocol errors, which can only occur on a working connection
 _PROTOCOL_ERROR = LazyRegex(
     r"(?i)Handshake\w*Exception|\bSSLException\b|\bmalformed HTTP|\bexecution aborted|\bBGP notification|\bgoaway\b|"
     r"\bunexpected peer|\bhandshake failed: tls:|\bcertificates?\b|\bx509:"
@@ -25,7 +25,7 @@ _HTTP_ERROR = LazyRegex(
     r"(?i)\b(?:status ?(?:code)?|code)\W{1,3}[45]\d\d\b|\bHTTP[ /][\d.]* ?[45]\d\d\b|"
     r"\b[45]\d\d (?:Bad|Unauth|Forb|Not|Internal|Service)"
 )
-#: curl; Go; Java; Node.js; glibc and Besu, whose messages have no name
+#: failed lookups in curl, Go, Java, Node.js, glibc and Besu (the last two do not include the hostname)
 _FAILED_LOOKUP = LazyRegex(
     r"(?:Could not resolve host:|\blookup(?= \S+ on )|UnknownHostException:?|\bEAI_AGAIN|in name resolution|DNS query resolved)"
     r"(?: (?P<host>[\w-]+\.[\w.-]*\w))?"
@@ -35,14 +35,21 @@ _NO_NAME_SERVER = LazyRegex(r"Temporary failure in name resolution|\bEAI_AGAIN\b
 
 
 class FailedLookup(NamedTuple):
-    """`host` is empty unless the message has a name with a domain. `is_unanswered`: no name server has responded."""
+    """A failed DNS lookup.
+
+    `host` is empty unless the message includes a hostname with a domain. `is_unanswered` is true if no DNS server
+    responded.
+    """
 
     host: str
     is_unanswered: bool
 
 
 def find_failed_lookup(finding: Finding) -> FailedLookup | None:
-    """Return the query to the cluster's DNS that has failed. Nodes resolve the names of registries and volumes themselves."""
+    """Return the failed query to the cluster's DNS that a finding quotes, if any.
+
+    Image and storage errors are ignored, because Kubernetes nodes resolve those names without the cluster's DNS.
+    """
     if finding.kind not in {"Job", "Pod"} or BY_CODE[finding.code].group in {"images", "storage"}:
         return None
     matches = list(_FAILED_LOOKUP.finditer(finding.facts.quotation))
@@ -53,7 +60,10 @@ def find_failed_lookup(finding: Finding) -> FailedLookup | None:
 
 
 def find_stage(error: str) -> Literal["name", "connection", "TLS", "answer"]:
-    """How far a gRPC request has come, by its error [grpc-go: transport/http2_client.go]. A mere timeout does not tell that."""
+    """Return the stage at which a gRPC request failed, based on its error [grpc-go: transport/http2_client.go].
+
+    A plain timeout does not reveal the stage, and is returned as "answer".
+    """
     if _FAILED_LOOKUP.search(error) or "no such host" in error:
         return "name"
     if "x509:" in error or " tls:" in error:
@@ -62,18 +72,18 @@ def find_stage(error: str) -> Literal["name", "connection", "TLS", "answer"]:
 
 
 def states_protocol_error(text: str) -> bool:
-    """Whether a message has an error that only occurs after a connection was made."""
+    """Return whether a message contains an error that can only occur after a connection was established."""
     return _PROTOCOL_ERROR.search(text) is not None
 
 
-@lru_cache(maxsize=16)  # several derivations ask about the same message
+@lru_cache(maxsize=16)  # several remedy rules test the same message
 def states_failed_connection(text: str) -> bool:
-    """Whether a message says that a connection failed before there was an answer."""
+    """Return whether a message reports a connection that failed before any response arrived."""
     if not _FAILED.search(text):
         return False
     return not (states_protocol_error(text) or _HTTP_ERROR.search(text) or SLOW_HANDSHAKE in text)
 
 
 def states_failed_local_connection(text: str) -> bool:
-    """Whether a message says that a program in the same pod was not reached."""
+    """Return whether a message reports a failed connection to a process in the same pod."""
     return LOCAL_ADDRESS.search(text) is not None and states_failed_connection(text)

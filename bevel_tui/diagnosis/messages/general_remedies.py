@@ -1,8 +1,7 @@
-"""Remedies for messages without an entry in the tables: the message's own instruction, or general advice for its kind
-of error.
+"""Find a remedy for a message that is not in the tables: either its own instruction, or advice for its kind of error.
 
-New versions of programs use new messages, but the kinds of errors are few: a missing right, password or version, a
-resource that is in use or exhausted, or two sides that differ.
+New versions of programs bring new messages, but there are only a few kinds of errors: a missing permission, password or
+version, a resource that is in use or exhausted, or a mismatch between two sides.
 """
 
 from __future__ import annotations
@@ -18,18 +17,20 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import LOCAL_ADDRESS, states_protocol_error
 from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, states_problem, unify_numbers
 
-#: texts around a message that say who reports it, not what is wrong [apimachinery: api/errors; helm: pkg/action; gRPC]
+#: wrapper text that identifies who reports a message rather than what is wrong [apimachinery: api/errors; helm:
+#: pkg/action; gRPC]
 _ENVELOPES = LazyRegex(
     r"""\b[\w.]+ "[^"]*" is (?:forbidden|invalid): (?!User )|\b(?:Upgrade|Release|Rollback) "[^"]*" failed: |"""
     r"""\b(?:INSTALLATION|UPGRADE|ROLLBACK) FAILED: |\badmission webhook "[^"]*" denied the request: |"""
     r"""\brpc error: code = \w+ desc = |\?timeout=\w+"""
 )
-#: keys and identities exist once: the other nodes know a component only by them
+#: keys and identities, which are irreplaceable because other nodes recognize a component only by them
 _IDENTITY = LazyRegex(
     r"(?i)\b(?:private[- ]?key|key ?material|(?:legal|node|signing|validator|network)[- ]?(?:identity|key)|key ?store|"
     r"wallet(?! item)|authority key)(?:NotFound)?\b|\bKeysNotFound"
 )
-#: the setting of a key is missing, not the key, or a request names another one; Java's KeyStoreException means an unknown format
+#: Signs that the key itself is not lost: only its setting is missing, or a request refers to a different key. Java's
+#: KeyStoreException means an unknown format.
 _KEY_SETTING = LazyRegex(
     r"(?i)pass(?:word|phrase)|--[\w-]*(?:key|identity|wallet)|\b(?:option|flag|argument|propert(?:y|ies)|parameter|"
     r"variable)\b|KeyStoreException: \w+ not found|permission denied|recipient key|searching for private key|"
@@ -40,7 +41,7 @@ _LOST = LazyRegex(
     r"could not (?:find|load|read)|does not have|no (?:\w+ ){1,3}key|undefined)\b"
 )
 
-#: an instruction for the reader. It ends with its sentence, or with the quotation that contains it
+#: an instruction to the reader, up to the end of its sentence or of the enclosing quotation
 _INSTRUCTION = LazyRegex(
     r"(?i)(?:^|[.;:!,(]\s+|\) (?=please)|(?<=[\d)])\.)(?P<said>(?:to (?:resolve|fix|solve|correct)\b|please\b|make sure\b|ensure\b|"
     r"you (?:must|should|need to)\b|"
@@ -50,25 +51,26 @@ _INSTRUCTION = LazyRegex(
 )
 #: links, hashes and counts in brackets, which interrupt an instruction
 _ASIDE = LazyRegex(r" \([^()]*(?:https?://|\d times|\b[0-9A-Fa-f]{32,})[^()]*\)")
-#: instructions that are cut off, refer to other sources, only guess, or are for the authors of a client
-_ELSEWHERE = LazyRegex(
+#: instructions that are truncated, refer to other sources, are mere guesses, or are meant for client developers
+_UNHELPFUL = LazyRegex(
     r"(?i)…|\bwas properly\b|\bconsider \w+ing it$|\bvalid \w+ instance\b|https?://|(?:properly|"
     r"correctly) (?:configured|set up)$|configured (?:properly|correctly)$|--help|more information|"
     r"correct access rights|has been successfully (?:defined|instantiated)|client token|\bunsure\b|\bthe logs?\b|"
     r"\b(?:see|visit|refer|contact|report|support)\b|^(?:please )?(?:try again|retry|apply your changes)\b|"
     r"installed correctly|^please (?:double.)?(?:check|verify|review)\b|\bif you(?:'re| are| understand)\b"
 )
-#: a condition, or the heading of alternatives, after which an instruction may not apply
+#: a condition or a list of alternatives, which means that the following instruction may not apply
 _CONDITION = LazyRegex(r"\bIf [^.;]+, $|(?i:\bpossible (?:solutions|causes|reasons|fixes)\b)")
-#: reports of a failure, which begin with a verb but do not instruct
+#: failure reports that start with a verb but are not instructions
 _REPORT = LazyRegex(r"(?i)\b(?:error|refused|denied|failed|failure|not ready|timed out|exceeded|cannot|could not)\b")
-#: some verbs, most of them only in lower case, also say what a program attempted: "configure interface: no such device", "install retries exhausted"
+#: verbs that, mostly in lower case, can also describe what a program attempted: "configure interface: no such device",
+#: "install retries exhausted"
 _ATTEMPT = LazyRegex(
     r"(?:set|run|add|increase|upgrade|enable|install|configure|update|verify|(?i:call|pass|change|switch|rename|restart|rerun))\b"
 )
-#: an article, option, function or quoted name after the verb, which the name of an attempt lacks
+#: an article, option, function or quoted name after the verb, which distinguishes an instruction from an attempt
 _OBJECT = LazyRegex(r"\w+ (?:(?:the|an?|your|it|that)\b|[-\"'`]|\S+(?:=| to |\w\())")
-#: messages about actions that could lose data, or that disable a check for this
+#: messages about actions that could lose data or disable a safeguard against that
 _HARMFUL = LazyRegex(
     r"(?i)unrecoverable|own risk|GODEBUG|\bWARN\b.*deprecated|\binitial-registration\b|\b(?:re-?)?(?:register|"
     r"enrol\w*|generate)\b.{0,40}\b(?:node|keys?|certificates?|identity|again)\b|data loss|\bwarning\b|--force|"
@@ -76,8 +78,8 @@ _HARMFUL = LazyRegex(
     r"\b(?:delete|remove|wipe|purge|reset|clear|prune|format)\b(?:\s+\w+){0,3}?\s+(?:data\w*|database|chain\w*|"
     r"ledgers?|volumes?|claims?|director\w+|folders?|keys?\w*|wallets?|state)\b"
 )
-#: instructions to make an identity or a ledger anew
-_ANEW = LazyRegex(
+#: instructions to recreate an identity or a ledger
+_RECREATE = LazyRegex(
     r"(?i)\b(?:re-?)?(?:enroll?|register)|\b(?:create|generate|init)\w*keys?\b|\b(?:create|generate|"
     r"init\w*)\b.{0,40}\b(?:keys?|certificates?|identity|wallet|key ?store)\b|"
     r"\bre-?(?:sync|create|init)|purge|removedb|\brm -|from scratch|different data director|\b(?:delete|remove) (?:it|them)\b"
@@ -85,31 +87,35 @@ _ANEW = LazyRegex(
 
 
 def without_envelopes(message: str) -> str:
-    """Remove the texts that only say who reports a message, unless nothing else is left."""
+    """Remove the wrapper text that only identifies who reports a message, unless nothing else would be left."""
     text = " ".join(message.split())
     return _ENVELOPES.sub("", text) or text
 
 
 #: the address or name of another program
-_OTHER_SIDE = LazyRegex(r"://|\d{1,3}(?:\.\d{1,3}){3}|\w\.[a-z][\w.-]*\w(?::\d|\b)|\w:\d{2,5}\b|\b[Pp]ort \d")
+_REMOTE_ADDRESS = LazyRegex(r"://|\d{1,3}(?:\.\d{1,3}){3}|\w\.[a-z][\w.-]*\w(?::\d|\b)|\w:\d{2,5}\b|\b[Pp]ort \d")
 
 
-#: places in source code, which look like addresses
+#: source code locations, which look like addresses
 _SOURCE_FILE = LazyRegex(r"\S+\.(?:go|java|kt|py|js|rs|erl)\b(?::\d+)*|\bline:\d+")
-#: locks, processes and queries time out too
+#: words that indicate a network problem, since locks, processes and queries can also time out
 _NETWORK = LazyRegex(r"(?i)conn|dial|://|\b(?:tcp|udp|i/o|route|unreachable|ETIMEDOUT|EHOSTUNREACH)\b")
 
 
 @lru_cache(maxsize=4096)  # many containers fail with the same message
 def find_remedy(message: str) -> Advice:
-    """The remedy as a sentence. Empty if neither an instruction nor the kind of error is found. Instructions that
-    could lose data are never repeated, and lost keys or identities are never replaced."""
+    """Return a remedy for a message, or an empty one if it has neither an instruction nor a known kind of error.
+
+    The remedy never repeats an instruction that could lose data, and never suggests replacing a lost key or identity.
+    """
     text = without_envelopes(message)
     if _IDENTITY.search(text) and _LOST.search(text) and not _KEY_SETTING.search(text):
         return KEEP_IDENTITY
     known_errors = find_error_kinds(text)
     first_error = next(known_errors, None)
-    if first_error is not None and "right" in first_error[1]:  # more exact than an instruction
+    if (
+        first_error is not None and "right" in first_error[1]
+    ):  # a missing permission is more specific than an instruction
         return first_error[0].remedy.fill(**first_error[1])
     instruction = _find_instruction(text)
     if instruction:
@@ -123,13 +129,13 @@ def find_remedy(message: str) -> Advice:
 
 
 def _find_instruction(text: str) -> str:
-    """The first instruction in a message that a reader can safely follow. Empty if there is none."""
+    """Return the first instruction in a message that is safe to follow, or an empty string if there is none."""
     for match in _INSTRUCTION.finditer(_ASIDE.sub("", text)):
         instruction = match["said"].strip(" \"'")
         before = match.string[: match.start("said")]
         if _is_attempt(instruction, before) or _CONDITION.search(before) or _HARMFUL.search(text):
             continue
-        if not any(pattern.search(instruction) for pattern in (_ELSEWHERE, _REPORT, _ANEW)):
+        if not any(pattern.search(instruction) for pattern in (_UNHELPFUL, _REPORT, _RECREATE)):
             return _close_bracket(instruction, match)
     return ""
 
@@ -140,21 +146,21 @@ def _is_attempt(instruction: str, before: str) -> bool:
 
 
 def _close_bracket(instruction: str, match: re.Match[str]) -> str:
-    """Complete an instruction that was cut at the end of its own remark in brackets."""
+    """Complete an instruction that was cut off inside its own parentheses."""
     if instruction.count("(") <= instruction.count(")"):
         return instruction
     return instruction + re.split(r"[.;!](?:\s|$)", match.string[match.end("said") :])[0]
 
 
 def _is_about_connection(text: str) -> bool:
-    """Whether a message names another program to which no connection was made."""
+    """Return whether a message is about a failed connection to a specific address."""
     return bool(
-        _NETWORK.search(text) and _OTHER_SIDE.search(_SOURCE_FILE.sub("", text)) and not states_protocol_error(text)
+        _NETWORK.search(text) and _REMOTE_ADDRESS.search(_SOURCE_FILE.sub("", text)) and not states_protocol_error(text)
     )
 
 
 def is_known_error(text: str) -> bool:
-    """Whether a remedy for the message may exist."""
+    """Return whether there may be a remedy for a message."""
     return _is_known_shape(unify_numbers(text))
 
 
@@ -164,7 +170,7 @@ def _is_known_shape(text: str) -> bool:
 
 
 def find_error_kinds(text: str) -> Iterator[tuple[Entry, dict[str, str]]]:
-    """The kinds of error in a message, the most exact first, with the groups of their patterns."""
+    """Yield the kinds of error that a message matches, most specific first, each with its pattern's named groups."""
     for kind, match in match_entries(load_table("errors"), text):
         if not (kind.is_symptom and has_inner_cause(match)):
             yield kind, {key: value for key, value in match.groupdict().items() if value}

@@ -1,7 +1,8 @@
-"""The meanings of messages from Kubernetes, container runtimes, CSI and CNI drivers, registries and cloud providers.
+"""Interpret messages from Kubernetes, container runtimes, CSI and CNI drivers, registries and cloud providers.
 
-The texts of events and statuses differ between versions, so each pattern in knowledge/events contains all variants from Kubernetes
-1.28 on. If a pattern fits several causes, its entry quotes the message, and its remedy does not assume one.
+The wording of events and statuses differs between versions, so each pattern in knowledge/events covers all variants
+since Kubernetes 1.28. If a pattern can have several causes, its entry quotes the message and its remedy does not assume
+a particular one.
 """
 
 from __future__ import annotations
@@ -28,10 +29,10 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.shell import quoted
 
-#: subjects of messages: scheduling, pulling an image, creating or starting a container, mounting, attaching, a pod's
-#: network, creating or resizing a volume, a load balancer, an eviction, a pod that its node rejected, a node that is
-#: not ready, a pod that is not ready although its containers are, a failed release, inspecting an image, a
-#: readiness probe, an object of Flux
+#: What a message is about. In order: scheduling, pulling an image, creating or starting a container, mounting or
+#: attaching a volume, a pod's network, provisioning or resizing a volume, a load balancer, an eviction, a pod that its
+#: node rejected, a node that is not ready, a pod that is not ready although its containers are, a failed release,
+#: inspecting an image, a readiness probe, and a Flux object.
 Subject = Literal[
     "schedule",
     "pull",
@@ -54,8 +55,8 @@ Subject = Literal[
 ]
 
 
-class _Unknown(NamedTuple):
-    """The kind of object that a subject's messages are about, and the code, remedy and kubectl arguments for an unknown one."""
+class _Fallback(NamedTuple):
+    """A subject's object kind, and the fallback code, remedy and kubectl arguments for its unrecognized messages."""
 
     kind: str
     code: str
@@ -65,33 +66,33 @@ class _Unknown(NamedTuple):
 
 _DESCRIBE_NODE = "describe node {node}"
 _DESCRIBE_CLAIM = "-n {ns} describe pvc {name}"
-_UNKNOWN: dict[Subject, _Unknown] = {
-    "schedule": _Unknown("Pod", "POD-SCHED", UNKNOWN_EVENT, "describe nodes"),
-    "pull": _Unknown("Pod", "POD-IMG-TIMEOUT", UNKNOWN_NODE),
-    "create": _Unknown("Pod", "POD-CFG", UNKNOWN_NODE),
-    "start": _Unknown("Pod", "POD-START", UNKNOWN_EVENT),
-    "mount": _Unknown("Pod", "MOUNT-FAIL", UNKNOWN_DRIVER),
-    "attach": _Unknown("Pod", "POD-ATTACH", UNKNOWN_DRIVER, "get volumeattachments"),
-    "network": _Unknown("Pod", "POD-SANDBOX", UNKNOWN_NODE, _DESCRIBE_NODE),
-    "provision": _Unknown("PersistentVolumeClaim", "PVC-PROV", UNKNOWN_DRIVER, _DESCRIBE_CLAIM),
-    "resize": _Unknown("PersistentVolumeClaim", "PVC-RESIZE", UNKNOWN_DRIVER, _DESCRIBE_CLAIM),
-    "balancer": _Unknown("Service", "SVC-LBPEND", UNKNOWN_EVENT, "-n {ns} describe service {name}"),
-    "evict": _Unknown(
+_FALLBACKS: dict[Subject, _Fallback] = {
+    "schedule": _Fallback("Pod", "POD-SCHED", UNKNOWN_EVENT, "describe nodes"),
+    "pull": _Fallback("Pod", "POD-IMG-TIMEOUT", UNKNOWN_NODE),
+    "create": _Fallback("Pod", "POD-CFG", UNKNOWN_NODE),
+    "start": _Fallback("Pod", "POD-START", UNKNOWN_EVENT),
+    "mount": _Fallback("Pod", "MOUNT-FAIL", UNKNOWN_DRIVER),
+    "attach": _Fallback("Pod", "POD-ATTACH", UNKNOWN_DRIVER, "get volumeattachments"),
+    "network": _Fallback("Pod", "POD-SANDBOX", UNKNOWN_NODE, _DESCRIBE_NODE),
+    "provision": _Fallback("PersistentVolumeClaim", "PVC-PROV", UNKNOWN_DRIVER, _DESCRIBE_CLAIM),
+    "resize": _Fallback("PersistentVolumeClaim", "PVC-RESIZE", UNKNOWN_DRIVER, _DESCRIBE_CLAIM),
+    "balancer": _Fallback("Service", "SVC-LBPEND", UNKNOWN_EVENT, "-n {ns} describe service {name}"),
+    "evict": _Fallback(
         "Pod",
         "POD-EVICT",
         "Free up the resource that the node is low on, then delete the pod.",
         "-n {ns} delete pod {pod}",
     ),
-    "reject": _Unknown("Pod", "POD-STATE", UNKNOWN_NODE),
-    "node": _Unknown("Node", "NODE-NOTREADY", UNKNOWN_NODE, _DESCRIBE_NODE),
-    "ready": _Unknown("Pod", "POD-STATE", UNKNOWN_EVENT),
-    "release": _Unknown("Release", "HELM-FAILED", UNKNOWN_EVENT, ""),
-    "inspect": _Unknown("Pod", "POD-START", UNKNOWN_NODE, _DESCRIBE_NODE),
-    "flux": _Unknown("HelmRelease", "FLUX-NOTREADY", UNKNOWN_EVENT, ""),
+    "reject": _Fallback("Pod", "POD-STATE", UNKNOWN_NODE),
+    "node": _Fallback("Node", "NODE-NOTREADY", UNKNOWN_NODE, _DESCRIBE_NODE),
+    "ready": _Fallback("Pod", "POD-STATE", UNKNOWN_EVENT),
+    "release": _Fallback("Release", "HELM-FAILED", UNKNOWN_EVENT, ""),
+    "inspect": _Fallback("Pod", "POD-START", UNKNOWN_NODE, _DESCRIBE_NODE),
+    "flux": _Fallback("HelmRelease", "FLUX-NOTREADY", UNKNOWN_EVENT, ""),
 }
-#: stands for a registry whose URL is not in the message
+#: placeholder for a registry whose URL is not in the message
 _UNNAMED_REGISTRY = "REGISTRY"
-#: a plugin does not reach its agent, or lacks a file that the agent writes
+#: a plugin cannot reach its agent, or is missing a file that the agent writes
 _AGENT_DOWN = LazyRegex(
     r"(?i)\bdial\b|\bconnect(?:ion|:)|\bEOF\b|deadline|time(?:d )?out|no such file|not (?:ready|running)"
 )
@@ -99,37 +100,39 @@ _REGISTRY = LazyRegex(r"https?://([^/\"\s]+)/")
 _RPC = LazyRegex(
     r"rpc error: code = \w+ desc = |failed to pull and unpack image \"[^\"]+\": |failed to resolve reference \"[^\"]+\": "
 )
-#: the API server prints a rejected structure in full, which would displace the field's name
+#: the API server prints a rejected structure in full, which would crowd out the field's name
 _STRUCTURE = LazyRegex(r"(?<=Invalid value): [\w.\[\]*&]*\{.{100,}\}(?=: )")
-#: numbers of characters up to which a message is quoted whole, and that are quoted of a longer one at least and at most
-_CORE = 400
-_SHORTEST = 90
-_LONGEST = 520
-#: a clause that states a reason, not only an attempt that has failed, and the number of characters up to which it is kept
+#: the maximum length of a message that is quoted in full, and the minimum and maximum length of an excerpt
+_MAX_FULL_LENGTH = 400
+_MIN_EXCERPT_LENGTH = 90
+_MAX_EXCERPT_LENGTH = 520
+#: a clause that gives a reason rather than just a failed attempt, and the maximum length at which it is kept
 _REASON = LazyRegex(
     r"(?i)\b(?:not found|does not|is not|no such|invalid|unsupported|unknown|missing|exceed\w+|already)\b"
 )
-_CLAUSE = 160
-#: fields with which cloud providers identify a request. They follow the cause, and would displace it
+_MAX_REASON_LENGTH = 160
+#: request IDs that cloud providers append after the cause, and that would crowd it out
 _REQUEST_IDS = LazyRegex(
     r'(?i)(?:\\[rn]|[, ])+"?(?:(?:trace|correlation|request)[ _-]?id|timestamp)"?: ?"?[\w:.-]+(?: [\d:]+Z)?"?|Retriable: \w+, RetryAfter: \w+, '
 )
 #: AWS has colons within a clause: "User: ROLE is not authorized to perform: ACTION on resource: NAME"
 _CLAUSE_END = LazyRegex(r"(?<=[^:])(?<!User)(?<!to perform)(?<!on resource): ")
-#: the reason for which a tool has ended, after its own words [strerror(3)]
+#: the system error that a tool appends to its own message [strerror(3)]
 _ERRNO = LazyRegex(r"(?<=[.\w?]) (?:\w+: )?[\w ]+ failed: \(\d+\) [A-Z][\w ]+$")
-#: the end of a message that only says that its writer has stopped waiting
+#: the end of a message that only reports a timeout
 _TIMEOUT = LazyRegex(r"(?i)(?:deadline exceeded|timed out(?: waiting for [^:]+)?)\W*$")
 
 
 def is_bare_timeout(message: str) -> bool:
-    """Whether a message ends with a timeout, so that another message about the same object may have the reason."""
+    """Return whether a message ends with a timeout, in which case another message about the object may give the reason."""
     return _TIMEOUT.search(message) is not None
 
 
 def find_meaning(subject: Subject, message: str) -> tuple[Entry, dict[str, str]] | None:
-    """Find the meaning of a message and the values of its groups, including ``registry`` if the message contains a
-    registry's URL."""
+    """Return the table entry that matches a message and the values of its named groups, or None.
+
+    The values include ``registry`` if the message contains a registry's URL.
+    """
     for entry, match in match_entries(load_table(f"events/{subject}"), message):
         if not (is_bare_timeout(match[0]) and has_inner_cause(match)):
             parts = {key: (value or "").strip(" .,") for key, value in match.groupdict().items()}
@@ -140,25 +143,28 @@ def find_meaning(subject: Subject, message: str) -> tuple[Entry, dict[str, str]]
     return None
 
 
-#: a program's synopsis after its error, which has options in brackets
+#: the usage synopsis that follows a program's error, recognized by its bracketed options
 _USAGE_TEXT = LazyRegex(r" [Uu]sage: [^:\[]+\[.*")
 
 
 def extract_core_message(message: object) -> str:
-    """The part of a message that contains the cause. These are its last clauses, because the earlier ones mostly wrap
-    them. An earlier clause with a reason of its own is kept."""
+    """Return the part of a message that contains the cause.
+
+    For a long message, this is its last clauses, because the earlier ones are mostly wrappers. An earlier clause is
+    kept if it gives a reason of its own.
+    """
     text = _STRUCTURE.sub("", _REQUEST_IDS.sub("", _RPC.sub("", str(message or ""))))
     text = _USAGE_TEXT.sub("", " ".join(text.split())).removesuffix(": unknown").rstrip(" .")
-    if len(text) <= _CORE:
+    if len(text) <= _MAX_FULL_LENGTH:
         return text
     clauses = _CLAUSE_END.split(text)
     ending = clauses.pop()
     # a short last clause, such as an exit status, is rarely the whole cause
-    while clauses and (len(ending) + len(clauses[-1]) + 2 <= _CORE or len(ending) < _SHORTEST):
+    while clauses and (len(ending) + len(clauses[-1]) + 2 <= _MAX_FULL_LENGTH or len(ending) < _MIN_EXCERPT_LENGTH):
         ending = f"{clauses.pop()}: {ending}"
-    if len(ending) > _LONGEST:
-        ending = f"… {ending[-_LONGEST:]}"
-    own_reasons = [clause for clause in clauses if _REASON.search(clause) and len(clause) < _CLAUSE]
+    if len(ending) > _MAX_EXCERPT_LENGTH:
+        ending = f"… {ending[-_MAX_EXCERPT_LENGTH:]}"
+    own_reasons = [clause for clause in clauses if _REASON.search(clause) and len(clause) < _MAX_REASON_LENGTH]
     return f"{own_reasons[-1]}: … {ending.removeprefix('… ')}" if own_reasons else ending
 
 
@@ -172,11 +178,14 @@ def explain(
     retry: str = "deploy again",
     quotes: bool = True,
 ) -> Problem:
-    """Explain a message about an object. For an unknown message, the result contains its own text, with `remedy`
-    or else that of the subject. `registry` counts if the message names none.
-    `retry` is the step that tries a release again. `quotes`: the cause includes the words that no entry explains.
+    """Explain a message about an object.
 
-    The cause completes a sentence, and the command has only the arguments for kubectl."""
+    For an unrecognized message, the result contains the message itself, with `remedy` or the subject's default remedy
+    as the fallback. `registry` is used if the message does not mention one. `retry` describes how to retry a release.
+    If `quotes` is set, the cause also includes any part of the message that the table does not explain.
+
+    In the result, the cause is a clause that completes a sentence.
+    """
     message = _ERRNO.sub("", message)
     names = {
         "ns": about.namespace or "default",
@@ -186,10 +195,10 @@ def explain(
     }
     meaning_and_parts = find_meaning(subject, message)
     if meaning_and_parts is None:
-        unknown = _UNKNOWN[subject]
-        remedy = find_remedy(message) or remedy or unknown.remedy
-        command = _fill_command(unknown.command, names)
-        return Problem(extract_core_message(message), remedy, code=unknown.code, command=command)
+        fallback = _FALLBACKS[subject]
+        remedy = find_remedy(message) or remedy or fallback.remedy
+        command = _fill_command(fallback.command, names)
+        return Problem(extract_core_message(message), remedy, code=fallback.code, command=command)
     known_meaning, parts = meaning_and_parts
     placeholders = {**names, "registry": registry, "retry": retry, **parts, "message": extract_core_message(message)}
     known_remedy = known_meaning.remedy.fill(**placeholders)
@@ -215,16 +224,19 @@ def report_message(
     evidence: Sequence[str] = (),
     blames: Sequence[str] = (),
 ) -> Finding:
-    """Create the finding for a message. Its cause is the clause `effect` and the meaning. The default evidence is the message."""
+    """Create the finding for a message. Its cause is the clause `effect`, followed by the message's explanation.
+
+    The evidence defaults to the message itself.
+    """
     problem = explain(subject, message, about)
     cause = f"{effect}: {problem.cause}." if problem.cause else f"{effect}."
-    return locate(snapshot, _UNKNOWN[subject].kind, about).report(
+    return locate(snapshot, _FALLBACKS[subject].kind, about).report(
         problem.code, cause, problem.remedy, command=problem.command, evidence=evidence or (message,), blames=blames
     )
 
 
 def _advise_on_failing_plugin(reason: str, check_plugin: Advice) -> Advice:
-    """The remedy for the reason that a network plugin gives. `check_plugin` only applies if the plugin's own agent may be down."""
+    """Return the remedy for a network plugin's error. `check_plugin` is only used if the plugin's agent may be down."""
     remedy = find_remedy(reason)
     if not _AGENT_DOWN.search(reason):
         return remedy or UNKNOWN_NODE
@@ -234,7 +246,7 @@ def _advise_on_failing_plugin(reason: str, check_plugin: Advice) -> Advice:
 
 
 def _add_unexplained_words(meaning: Entry, cause: str, message: str) -> str:
-    """Add the message to its paraphrase, from the clause of the match on, if it continues with other words."""
+    """Append the original message to its paraphrase if it contains more detail, starting at the matched clause."""
     message = _RPC.sub("", message).removesuffix(": unknown")
     match = meaning.search(message)
     if match is None or meaning.quotes_message or not has_unexplained_words(match, cause):

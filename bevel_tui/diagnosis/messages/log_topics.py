@@ -1,6 +1,6 @@
-"""Select the log lines in which a program of the cluster mentions the objects that wait for it.
+"""Select the lines in a cluster add-on's log that mention the objects waiting for it.
 
-A controller, driver or name server also logs errors about other objects, which do not explain the problem.
+A controller, driver or DNS server also logs errors about other objects, and those do not explain the problem.
 """
 
 from __future__ import annotations
@@ -20,14 +20,20 @@ _ROUTE_OR_SERVICE = LazyRegex(r"\b(?:[Ii]ngress|[Ss]ervice)[:=]? ?\\?['\"]?(?P<n
 
 
 class Topic(NamedTuple):
-    """The names by which a program's log mentions what waits for it. `is_strict`: other lines do not count."""
+    """The names to look for in an add-on's log, which identify the objects that are waiting for it.
+
+    If `is_strict` is set, lines that mention none of the names are always ignored.
+    """
 
     names: frozenset[str] = frozenset()
     is_strict: bool = False
 
 
 def find_topics(waits: Sequence[Wait], programs: Mapping[str, Sequence[Object]]) -> dict[str, Topic]:
-    """The topic for each ready pod (``namespace/name``) in the objects of programs, which are by kind."""
+    """Return the topic for each ready add-on pod, by ``namespace/name``.
+
+    `programs` contains the add-ons' objects by kind.
+    """
     waits_by_pod: dict[str, list[Wait]] = {}
     for actor in map(Actor, programs.get(ACTOR, ())):
         own_waits = [wait for wait in waits if (wait.role, wait.program) == (actor.role, actor.program)]
@@ -50,7 +56,11 @@ def _build_topic(waits: list[Wait]) -> Topic:
 
 
 def select_program_lines(lines: Sequence[str], topic: Topic) -> tuple[str, ...]:
-    """The complaints of a program about its topic, otherwise all. Without any, its last lines may explain why it does not act."""
+    """Return an add-on's warnings and errors about a topic.
+
+    Unless the topic is strict, fall back to all of its warnings and errors, and then to its last lines, which may
+    explain why it is not acting.
+    """
     topic_complaints = select_complaints(lines, mentions=topic.names) if topic.names else {}
     if topic_complaints or topic.is_strict:
         return tuple(topic_complaints.values())
@@ -58,11 +68,14 @@ def select_program_lines(lines: Sequence[str], topic: Topic) -> tuple[str, ...]:
 
 
 def mentions_network(snapshot: ClusterSnapshot, line: str) -> bool:
-    """Whether a line names an object in a network's namespace. HAProxy joins the namespace and the name with an underscore."""
+    """Return whether a line mentions an object in a network's namespace.
+
+    This includes HAProxy's format, which joins the namespace and the name with an underscore.
+    """
     return any(re.search(rf"(?<![\w.-]){re.escape(place)}[/_]\w", line) for place in snapshot.namespaces)
 
 
 def is_about_other_namespace(snapshot: ClusterSnapshot, line: str) -> bool:
-    """Whether a line is about an Ingress or Service of another application."""
+    """Return whether a line is about another application's Ingress or Service."""
     places = [match["namespace"] for match in _ROUTE_OR_SERVICE.finditer(line)]
     return bool(places) and not any(map(snapshot.covers, places)) and not mentions_network(snapshot, line)

@@ -1,4 +1,4 @@
-"""Choose the message that a finding quotes from the error lines of a log."""
+"""Choose which of a log's error lines a finding should quote."""
 
 from __future__ import annotations
 
@@ -28,19 +28,19 @@ from bevel_tui.diagnosis.messages.general_remedies import is_known_error
 from bevel_tui.diagnosis.messages.match_error_phrases import has_unexplained_words, states_problem
 from bevel_tui.diagnosis.object_fields import quote
 
-#: a name, path, address or number, without which a line does not identify an object
+#: a name, path, address or number, which shows that a line refers to a specific object
 _NAMED = LazyRegex(r"[\"'`/]|\w:\d|\d{3}|\w\.\w+\.\w")
 #: maximum number of lines in a message without a level
-_PARAGRAPH = 3
-#: number of characters that a quotation has room for
-_ROOM = 500
-#: maximum number of further complaints that a finding quotes
-_OTHERS = 2
+_MAX_MESSAGE_LINES = 3
+#: maximum length of a quotation in characters
+_MAX_QUOTATION_LENGTH = 500
+#: maximum number of additional errors that a finding quotes
+_MAX_OTHER_ERRORS = 2
 #: a path, or a name with several parts
 _LONG_NAME = LazyRegex(r"[a-z][\w-]+(?:[./_][\w-]+?){2,}\b")
-#: number of characters up to which a message says no more than its known meaning
-_DETAILS = 45
-#: number of characters below which the innermost cause of an exception needs the exception around it
+#: length up to which a message is assumed to add nothing to its known meaning
+_SHORT_MESSAGE = 45
+#: length below which an exception's innermost cause is quoted together with the outer exception
 _SHORT_CAUSE = 80
 
 #: a sentence that continues on the next line
@@ -49,13 +49,15 @@ _WRAPPED = LazyRegex(r"[A-Z][^:\n]{40,}[a-z,]\n[a-z]+ ")
 _EXCEPTION = LazyRegex(r"\b[\w.$]*(?:Exception|Error)\b")
 _LEADING_CLASS = LazyRegex(r"^[\w.$]+Exception: ")
 _LEADING_ERROR = LazyRegex(r"[\w.$]+(?:Exception|Error): ")
-#: the contents of a block or transaction, which Besu logs after the reason for which it rejects them
+#: the contents of a block or transaction, which Besu logs after the reason for rejecting it
 _DUMP = LazyRegex(r"0x[0-9a-f]{200,}(?: … [0-9a-f]+)?(?: \(\d+ times\))?$")
 
 
 def find_main_error(lines: Sequence[str]) -> str:
-    """The message that explains a failure: the innermost cause of an exception, otherwise the main error with the lines
-    that it needs. Empty without lines."""
+    """Return the message that best explains a failure, or an empty string if there are no lines.
+
+    This is the innermost cause of an exception, or else the main error together with the context that it needs.
+    """
     cause = find_innermost_cause(lines)
     if cause:
         return _add_outer_error(cause, lines)
@@ -68,17 +70,17 @@ def find_main_error(lines: Sequence[str]) -> str:
     parts = {main_error, *_list_context(entries, main_error)}
     if known_error is None:
         parts.update(_list_other_causes(entries, candidates))
-    elif read_level(known_error) == 0:  # the error that has led to a panic may have more details
+    elif read_level(known_error) == 0:  # the error that led to a panic may have more details
         parts.update(_find_error_before(entries, known_error))
-    # later errors mostly follow from the first one, but it must not displace a known error
-    is_short_error = is_error(candidates[0]) and len(candidates[0] + main_error) < _ROOM
-    if is_short_error or (known_error is None and _is_troubled(candidates[0])):
+    # later errors mostly follow from the first one, but it must not crowd out a known error
+    is_short_error = is_error(candidates[0]) and len(candidates[0] + main_error) < _MAX_QUOTATION_LENGTH
+    if is_short_error or (known_error is None and _indicates_problem(candidates[0])):
         parts.add(candidates[0])
     return _join_messages([extract_message(line) for line in entries if line in parts])
 
 
 def _add_outer_error(cause: str, lines: Sequence[str]) -> str:
-    """A cause such as "Connection refused" does not say what was attempted."""
+    """Prefix a short or vague cause, such as "Connection refused", with the outer error that shows what was attempted."""
     outer_errors = [line for line in lines if cause not in line and is_error(line) and not is_wrapper(line)]
     if outer_errors and (_is_vague(cause) or len(cause) < _SHORT_CAUSE):
         return f"{extract_message(find_innermost_cause(outer_errors) or outer_errors[-1]).rstrip('.:')}; {cause}"
@@ -91,37 +93,38 @@ def _find_error_before(entries: list[str], panic: str) -> list[str]:
 
 
 def describe_other_errors(lines: Sequence[str], message: str) -> str:
-    """A sentence with the repeated complaints that `message` does not quote, the gravest first. Empty if there is none.
+    """Return a sentence with the repeated errors that `message` does not quote, most severe first, or "" if there are
+    none.
 
-    A running program has no last words, so the gravest of its complaints is not always the cause of a problem.
+    A running program has no final error, so its most severe one is not necessarily the cause of a problem.
     """
     other_errors: list[str] = []
     for line in sorted(lines, key=lambda each: (is_calm(each), -split_count(each)[1])):
         text, count = split_count(quote(extract_message(line)))
         quoted_text = " ".join((message, *other_errors))
-        is_quoted = mask_numbers(text).rstrip(".:")[-_DETAILS:] in mask_numbers(quoted_text)
+        is_quoted = mask_numbers(text).rstrip(".:")[-_SHORT_MESSAGE:] in mask_numbers(quoted_text)
         is_new = count > 1 and not is_quoted and not is_wrapper(line) and not _DUMP.search(line)
-        if is_new and len(quoted_text) <= _ROOM and not (other_errors and is_calm(line)):
+        if is_new and len(quoted_text) <= _MAX_QUOTATION_LENGTH and not (other_errors and is_calm(line)):
             other_errors.append(f"{text} ({count} times)")
-    return f" It also reports: {'; '.join(other_errors[:_OTHERS])}" if other_errors else ""
+    return f" It also reports: {'; '.join(other_errors[:_MAX_OTHER_ERRORS])}" if other_errors else ""
 
 
 def describe_single_warnings(lines: Sequence[str], message: str) -> str:
-    """A sentence with the warnings that `message` does not quote. Empty if there is none."""
+    """Return a sentence with the warnings that `message` does not quote, or "" if there are none."""
     warnings = [warning for warning in map(quote, map(extract_message, lines)) if warning.rstrip(".:") not in message]
     return f" It also warns: {quote('; '.join(warnings))}" if warnings else ""
 
 
 def _list_context(entries: list[str], error: str) -> list[str]:
-    """The problem above an error, if the error is vague or both mention the same path or name."""
+    """Return the problem logged just before an error, if the error is vague or both mention the same path or name."""
     position = entries.index(error)
     if position == 0:
         return []
     above = entries[position - 1]
     message = extract_message(error)
-    if len(message) < _DETAILS and above.endswith(f": {message.partition(': ')[2]}"):
-        return [above]  # it has the name of the request
-    if not _is_troubled(above) or _is_deprecation(above):
+    if len(message) < _SHORT_MESSAGE and above.endswith(f": {message.partition(': ')[2]}"):
+        return [above]  # that line includes the request's name
+    if not _indicates_problem(above) or _is_deprecation(above):
         return []
     is_related = read_level(above) == WARNING and _has_common_name(extract_message(above), message)
     return [above] if is_related or _is_vague(message) else []
@@ -133,21 +136,21 @@ def _has_common_name(first: str, second: str) -> bool:
 
 
 def _list_other_causes(entries: list[str], candidates: list[str]) -> list[str]:
-    """The entries that may have the cause if the last candidate is an unknown message."""
+    """Return other entries that may contain the cause, for when the last candidate is not recognized."""
     error = candidates[-1]
     position = entries.index(error)
     level = read_level(error)
     above = entries[:position]
     below = entries[position + 1 :]
-    if level == CALM and not is_wrapper(error):  # nothing marks the line with the cause
+    if level == CALM and not is_wrapper(error):  # no log level marks the line with the cause
         causes = _find_last(candidates, lambda line: is_failure(line) and not is_calm(line))
-        causes += takewhile(lambda line: not has_header(line), reversed(candidates[-_PARAGRAPH:]))
+        causes += takewhile(lambda line: not has_header(line), reversed(candidates[-_MAX_MESSAGE_LINES:]))
     else:  # a fatal error may only announce the exit
         causes = _find_last(above, lambda line: level < read_level(line) < WARNING)
         causes += _find_last(below, _LEADING_CLASS.match)
-    if level == WARNING:  # the warning may be unrelated to the exception that has ended the program
+    if level == WARNING:  # the warning may be unrelated to the exception that ended the program
         causes += _find_last(below, _LEADING_ERROR.match)
-    if _is_troubled(error):
+    if _indicates_problem(error):
         causes += filter(_has_no_level, below[:1])
     return causes
 
@@ -161,7 +164,7 @@ def _has_no_level(line: str) -> bool:
 
 
 def _join_messages(messages: list[str]) -> str:
-    """Join messages, without those that only have a level or a ruler, or that a later one repeats."""
+    """Join messages, skipping any that contain only a level or a ruler, or that a later message repeats."""
     kept_messages = [messages[-1]]
     for message in reversed(messages[:-1]):
         shape = mask_numbers(_LEADING_CLASS.sub("", split_count(message)[0]).rstrip(".:"))
@@ -172,10 +175,12 @@ def _join_messages(messages: list[str]) -> str:
 
 
 def quote_details(match: re.Match[str], other_lines: Iterable[str]) -> str:
-    """The quotation for the cause of a known problem: its line, if that says more than the pattern, and the main error in
-    `other_lines`. A pattern knows the kind of problem, but not what the program attempted."""
+    """Return the text to quote for a known problem, since its pattern does not show what the program was attempting.
+
+    The text consists of the matched line, if that adds detail, and the main error in `other_lines`.
+    """
     message = extract_message(match.string)
-    has_details = len(message) > _DETAILS or has_unexplained_words(match, "")
+    has_details = len(message) > _SHORT_MESSAGE or has_unexplained_words(match, "")
     messages = [message] if has_details and not is_calm(match.string) else []
     other_errors = [
         line
@@ -188,15 +193,15 @@ def quote_details(match: re.Match[str], other_lines: Iterable[str]) -> str:
 
 
 def _list_candidates(entries: list[str]) -> list[str]:
-    """The entries of the highest severity, and the failures without a level that follow them."""
+    """Return the most severe entries, plus any later failures that have no level."""
     errors = list(filter(_is_specific_error, entries))
     if not errors:
-        troubled_entries = [line for line in entries if not is_calm(line)] or entries
-        return _list_lines_below_wrapper(troubled_entries) or troubled_entries
+        notable_entries = [line for line in entries if not is_calm(line)] or entries
+        return _list_lines_below_wrapper(notable_entries) or notable_entries
     level = min(map(read_level, errors))
-    gravest = [line for line in errors if read_level(line) == level]
-    later_entries = filter(_has_no_level, entries[entries.index(gravest[-1]) + 1 :])
-    return gravest + [line for line in later_entries if _is_troubled(line) or is_known_error(line)]
+    most_severe = [line for line in errors if read_level(line) == level]
+    later_entries = filter(_has_no_level, entries[entries.index(most_severe[-1]) + 1 :])
+    return most_severe + [line for line in later_entries if _indicates_problem(line) or is_known_error(line)]
 
 
 def _is_specific_error(line: str) -> bool:
@@ -211,12 +216,14 @@ def _is_vague(message: str) -> bool:
     return not _NAMED.search(_EXCEPTION.sub("", message))
 
 
-def _is_troubled(line: str) -> bool:
+def _indicates_problem(line: str) -> bool:
     return read_level(line) < CALM or is_failure(line) or states_problem(line)
 
 
 def _list_lines_below_wrapper(entries: list[str]) -> list[str]:
-    """The lines below the last error that only says that the program does not start. They may have the cause, without a level."""
+    """Return the lines after the last generic startup failure, which may contain the cause even though they have no
+    level.
+    """
     wrappers = [number for number, line in enumerate(entries) if is_wrapper(line)]
     return entries[wrappers[-1] + 1 :] if wrappers else []
 

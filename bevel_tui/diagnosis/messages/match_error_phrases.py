@@ -1,7 +1,7 @@
-"""Derive a remedy from what a message states about a thing that it names, and from who can change this thing.
+"""Derive a remedy from a message that names something, such as an option or a resource, and says what is wrong with it.
 
-A remedy needs both, the statement and the name, in one clause. knowledge/statements.toml has the statements. Who can change the thing depends on
-who reports it: a cloud, a storage driver, a node or a program.
+The name and the statement must be in the same clause. The statements are listed in knowledge/statements.toml. Where to
+apply the fix depends on the source of the message: a cloud provider, a storage driver, a node or a program.
 """
 
 from __future__ import annotations
@@ -20,7 +20,11 @@ from bevel_tui.records.text.shell import quoted
 
 
 class Reporter(NamedTuple):
-    """Who reports a message. `title` names it in a sentence, `node` is where its pod is, and `settings` says where its settings are."""
+    """The source of a message.
+
+    `title` is its name for use in a sentence, `node` is the Kubernetes node that runs its pod, and `settings` is a
+    sentence about where it is configured.
+    """
 
     role: Literal["cloud", "storage", "node", "object", "program"]
     title: str
@@ -30,11 +34,11 @@ class Reporter(NamedTuple):
 
 
 def find_reporter(complaint: Complaint) -> Reporter:
-    """Return who reports a message, according to the finding's code."""
+    """Return the source of a message, based on the finding's code."""
     finding = complaint.finding
     node = f"node {complaint.pod.pod_spec.node_name}".strip()
     if finding.code == "SVC-LBPEND":
-        settings = f"The value comes from the spec or the annotations on Service {finding.name}, or from the cloud controller manager's settings."
+        settings = f"The value comes from the spec or annotations of Service {finding.name}, or from the cloud controller manager's settings."
         command = kubectl(finding.namespace, f"get service {quoted(finding.name)} -o yaml")
         return Reporter("cloud", "the cloud provider", node, settings, command)
     if finding.code in {"PVC-PROV", "PVC-RESIZE", "MOUNT-FAIL", "POD-ATTACH"}:
@@ -62,7 +66,7 @@ def find_reporter(complaint: Complaint) -> Reporter:
 
 
 def _find_storage_class(complaint: Complaint) -> str:
-    """The StorageClass of the finding's claim, or of the first claim of its pod."""
+    """Return the StorageClass of the finding's claim, or of its pod's first claim."""
     finding = complaint.finding
     claims = [finding.name] if finding.kind == "PersistentVolumeClaim" else []
     for claim_name in (*claims, *list_claim_names(complaint.pod)):
@@ -72,30 +76,30 @@ def _find_storage_class(complaint: Complaint) -> str:
     return ""
 
 
-#: keys and certificates are no settings: a wrong one is never corrected by hand
+#: keys and certificates, which do not count as settings because a wrong one is never fixed by hand
 _KEYS = LazyRegex(
     r"(?i)\b(?:certificates?|x509|(?:public|private|secret|signing|node)[- ]?keys?|key (?:data|pairs?|file)|key ?store|"
     r"identit(?:y|ies)|signatures?)\b"
 )
-#: names of resources of AWS, Azure and Google, whose certificates are selected by a setting
-_OF_CLOUD = LazyRegex(r"\barn:aws|/subscriptions/|\bprojects/")
-#: neither are the contents of a ledger
+#: AWS, Azure and Google resource names; cloud certificates are an exception, because a setting selects them
+_CLOUD_RESOURCE = LazyRegex(r"\barn:aws|/subscriptions/|\bprojects/")
+#: the contents of a ledger, which do not count as settings either
 _LEDGER = LazyRegex(r"(?i)\b(?:blocks?|headers?|transactions?|nonce|state root|votes?)\b")
-#: words and names that show that a message is about the input of a program
+#: words and names that indicate that a message is about a program's input
 _SETTING = LazyRegex(
     r"(?i)\b(?:conf(?:ig\w*)?|option|flag|argument|property|parameter|variable|setting|directive|annotation|URL)s?\b|\s--[a-z]|(?-i:\b[A-Z]+_[A-Z_]+\b)"
 )
 #: settings that disable a protection, and messages that offer a choice of settings
 _UNSAFE = LazyRegex(r"(?i)insecure|unsafe")
 _CHOICE = LazyRegex(r"(?i)\beither\b")
-#: a database has the setting that its client reports, and a failed system call is the cause of the errors after it
+#: messages whose cause lies elsewhere: in the database's own settings, or in an earlier failed system call
 _OTHER_CAUSE = LazyRegex(r"SQLException: |\bfailed with error \d+; ")
 _CLAUSES = LazyRegex(r"(?<=[^:\d]): |; | - | -- |\. (?=[A-Z])|, (?:but|because|code=)")
 
 
 def derive_option(complaint: Complaint) -> Remedy | None:
-    """Return where to remove an option that the program does not know, or to correct its value."""
-    if "tcp://" in complaint.text:  # a Service's variable
+    """Return a remedy that explains where to remove an unrecognized option or fix its value."""
+    if "tcp://" in complaint.text:  # an environment variable that Kubernetes sets for a Service
         return None
     for statement in load_table("options"):
         what = _find_subject(statement, complaint.text)
@@ -106,7 +110,7 @@ def derive_option(complaint: Complaint) -> Remedy | None:
 
 
 def derive_from_statement(complaint: Complaint) -> Remedy | None:
-    """Return the remedy for the innermost clause that states something about a thing with a name."""
+    """Return the remedy for the innermost clause that reports a problem with something it names."""
     message = complaint.finding.facts.quotation
     if not states_problem(unify_numbers(message)) or _OTHER_CAUSE.search(message):
         return None
@@ -123,7 +127,7 @@ def derive_from_statement(complaint: Complaint) -> Remedy | None:
     return None
 
 
-#: numbers that are neither status codes nor parts of words. They differ between pods
+#: numbers that may differ between pods, excluding HTTP status codes and digits within words
 _NUMBER = LazyRegex(r"(?<![\w.])(?![45]\d\d\b)\d+(?:\.\d+)*")
 
 
@@ -133,15 +137,17 @@ def unify_numbers(text: str) -> str:
 
 
 def states_problem(text: str) -> bool:
-    """Whether a line states a problem of a thing that it names."""
+    """Return whether a line names something and reports a problem with it."""
     return any(_find_subject(statement, text) for statement in load_table("options")) or bool(find_statements(text))
 
 
 @lru_cache(maxsize=4096)  # many containers fail with the same message
 def find_statements(message: str) -> tuple[tuple[Entry, str], ...]:
-    """Return the things of which a message states a problem, each after its statement. The first is the most exact one of the
-    innermost clause."""
-    if _KEYS.search(message) and not _OF_CLOUD.search(message):
+    """Return a (statement, subject) pair for each problem that a message reports.
+
+    The first pair is the most specific match in the innermost clause.
+    """
+    if _KEYS.search(message) and not _CLOUD_RESOURCE.search(message):
         return ()
     statements: list[tuple[Entry, str]] = []
     for clause, context in _list_clauses(message):
@@ -160,24 +166,24 @@ _PROBLEM = LazyRegex(
     r"(?i)\b(?:no|not|cannot|\w+n't|invalid|unknown|unsupported|missing|denied|refused|exceeded|expired|too|timeout|timed out|mismatch|"
     r"only|must|already|disabled|deleted|suspended|rejected|unexpected|malformed|different|loop|required|full)\b"
 )
-#: what a server has answered, after the status of its response
+#: the start of a server's response body, after its status
 _BODY = LazyRegex(r"\. (?=Body:|Message:|Errors:)")
 
 
 def has_inner_cause(match: re.Match[str]) -> bool:
-    """Whether the clauses after a match state a problem that its pattern does not cover."""
+    """Return whether the clauses after a match report a problem that its pattern does not cover."""
     ending = _BODY.sub(" ", match.string[match.end() :]).partition("; ")[0].partition(". ")[0]
     clauses = ending.partition(": ")[2]
     return _PROBLEM.search(clauses) is not None and match.re.search(clauses) is None
 
 
 _WORD = LazyRegex(r"\w{3,}")
-#: the rest of the clause in which a match ends, unless it has a number or a remark in brackets
+#: the rest of the clause after a match, unless it contains a number or parentheses
 _PLAIN_ENDING = LazyRegex(r"^[^\d(:.;]*(?=[:.;]|$)")
 
 
 def has_unexplained_words(match: re.Match[str], paraphrase: str) -> bool:
-    """Whether a match is followed by a number, a remark or a clause with words that its paraphrase lacks."""
+    """Return whether the text after a match adds details that are missing from `paraphrase`."""
     ending = _PLAIN_ENDING.sub("", match.string[match.end() :])
     return not set(_WORD.findall(ending.lower())) <= set(_WORD.findall(f"{match[0]} {paraphrase}".lower()))
 
@@ -189,8 +195,11 @@ def _find_subject(statement: Entry, clause: str) -> str:
 
 
 def _list_clauses(message: str) -> Iterator[tuple[str, str]]:
-    """The clauses of a message, each with the clause before it as its context. The last are first, because earlier ones mostly say
-    what was attempted. Some statements begin in one clause and end in the next."""
+    """Yield (clause, context) for each clause of a message, where the context also includes the preceding clause.
+
+    Clauses are yielded last to first, because the earlier ones mostly describe what was attempted. Each context is also
+    yielded as a clause, because some statements span two clauses.
+    """
     clauses = [clause for clause in _CLAUSES.split(message) if clause.strip()]
     for number in range(len(clauses) - 1, -1, -1):
         context = ": ".join(clauses[max(number - 1, 0) : number + 1])

@@ -1,4 +1,4 @@
-"""What a finding quotes, together with the object that it is about. Remedies are derived from both."""
+"""The input for deriving a remedy: the message that a finding quotes, and the object that it is about."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from bevel_tui.records.text.shell import quoted
 
 
 class Remedy(NamedTuple):
-    """A remedy as sentences, and its command. An empty command means that the finding keeps its own one."""
+    """A remedy's text and command. If the command is empty, the finding keeps its existing one."""
 
     text: str
     command: str = ""
 
 
 class Complaint(NamedTuple):
-    """A quoted message. `pod` is the pod that reports it. It is empty if the message is about another object."""
+    """A quoted message and its context. `pod` is the pod that reported it, or empty if it is about another object."""
 
     cluster: ClusterSnapshot
     finding: Finding
@@ -29,22 +29,22 @@ class Complaint(NamedTuple):
 
     @property
     def workload(self) -> tuple[str, str]:
-        """(kind, name) of the object whose settings lead to the message."""
+        """The (kind, name) of the object whose settings caused the message."""
         if not self.pod:
             return self.finding.kind, self.finding.name
         return workload_of(self.cluster, self.pod, "Pod")
 
     @property
     def settings(self) -> Remedy:
-        """Where to correct a setting: a sentence and a command.
+        """A sentence and a command that show where to fix a setting.
 
-        The settings of a network's releases come from its preset. A new deployment puts back what was changed.
+        The settings of a network's releases come from its preset, so deploying again reverts any manual change.
         """
         kind, workload_name = self.workload
         network = self.network
         if network:
             return Remedy(
-                "The value comes from the preset and the chart. If it was changed by hand, deploy again to restore it.",
+                "The value comes from the preset and the chart. If it was changed manually, deploy again to restore it.",
                 bevel_tui_command(network, "plan --diff "),
             )
         return Remedy(
@@ -54,13 +54,13 @@ class Complaint(NamedTuple):
 
     @property
     def network(self) -> str:
-        """The network whose releases are in the namespace. Empty if there is none."""
+        """The name of the network that has releases in the finding's namespace, or an empty string."""
         releases = (r for r in self.cluster.releases if r.namespace == self.finding.namespace and r.network)
         return next((str(release.network) for release in releases), "")
 
 
 def find_reporting_pod(cluster: ClusterSnapshot, finding: Finding) -> Pod:
-    """The finding's pod, or the newest one of its Job. It is empty if there is none."""
+    """Return the finding's pod or its Job's newest pod, or an empty `Pod` if there is none."""
     if finding.kind == "Pod":
         return cluster.find("Pod", finding.namespace, finding.name) or Pod()
     if finding.kind != "Job":

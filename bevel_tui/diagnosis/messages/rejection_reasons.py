@@ -1,4 +1,4 @@
-"""Reasons that a server writes to its own log, but does not tell the client that it rejects."""
+"""Find out why a server rejected a client, in cases where the server only writes the reason to its own log."""
 
 from __future__ import annotations
 
@@ -14,26 +14,29 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 
 
 def find_rejected_namespaces(findings: Iterable[Finding]) -> set[str | None]:
-    """The namespaces with a client whose error does not contain its reason."""
+    """Return the namespaces in which a client was rejected without being given the reason."""
     codes = {pattern.problem.code for pattern in log_patterns() if pattern.reasons}
     return {finding.namespace for finding in findings if finding.code in codes}
 
 
 def select_rejections(lines: Iterable[str]) -> tuple[str, ...]:
-    """The lines in which a server gives the reason for a rejection."""
+    """Return the lines in which a server gives the reason for a rejection."""
     reasons = [reason for pattern in log_patterns() for reason in pattern.reasons]
     return tuple(line for line in lines if any(reason.pattern.search(line) for reason in reasons))
 
 
 def find_rejection(snapshot: ClusterSnapshot, client: KubeObject, client_error: Entry) -> Problem | None:
-    """The reason for the error of the pod `client`, from the log of another pod in its namespace (`places`)."""
+    """Search the logs of the other pods in `client`'s namespace for the reason behind its error.
+
+    The result's `places` holds the name of the pod that logged the reason.
+    """
     if not client_error.reasons:
         return None
     for key, lines in snapshot.logs.items():
         pod_namespace, pod_name, _ = key.split("/")
         if pod_namespace != client.namespace or pod_name == client.name:
             continue
-        for line in reversed(lines):  # a failing client repeats its request, so its rejection is among the last ones
+        for line in reversed(lines):  # a failing client keeps retrying, so its rejection is near the end
             for reason in client_error.reasons:
                 match = reason.pattern.search(line)
                 if match:

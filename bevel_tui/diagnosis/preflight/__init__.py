@@ -1,5 +1,5 @@
-"""Checks of a cluster before it is changed. The wizard, `doctor`, `plan --diff`, `deploy` and `diagnose` all use these rules.
+"""Preflight checks for a cluster, shared by the wizard, `doctor`, `plan --diff`, `deploy` and `diagnose`.
 
-Each rule is a pure function that returns a `Problem`. An error means that the deployment is certain to fail, and everything
-else is a warning. Objects that cannot be read never lead to an error.
+Each rule is a pure function that returns a `Problem`. An error means that the deployment is certain to fail, and
+anything else is a warning. Objects that cannot be read never cause an error.
 """

@@ -1,4 +1,4 @@
-"""Problems of kubeconfig contexts: two that reach the same cluster, and certificates that are expired or not trusted."""
+"""Check kubeconfig contexts for expired or untrusted certificates, and for two contexts that point to the same cluster."""
 
 from __future__ import annotations
 
@@ -21,12 +21,15 @@ TRUST_SERVER = (
 
 
 def check_client_certificate(pem: bytes, now: datetime) -> Problem | None:
-    """Report a client certificate that has expired or expires soon. API servers reject it with 401 and give no reason."""
+    """Report a client certificate that has expired or expires soon.
+
+    API servers reject an expired certificate with a 401 and give no reason.
+    """
     from cryptography import x509
 
     try:
         expiry = x509.load_pem_x509_certificate(pem).not_valid_after_utc
-    except ValueError:  # the connection reports that
+    except ValueError:  # an invalid certificate is reported when connecting
         return None
     date = f"{expiry:%Y-%m-%d %H:%M} UTC"
     if expiry < now:
@@ -38,7 +41,7 @@ def check_client_certificate(pem: bytes, now: datetime) -> Problem | None:
 
 
 def describe_same_cluster(first: str, second: str, *, is_certain: bool = False) -> Problem:
-    """Return the problem of two clusters of a preset whose kube-system namespaces have the same UID."""
+    """Return the problem to report when two of a preset's clusters have the same kube-system UID."""
     remedy = (
         "Use contexts for two different clusters, or list this cluster only once. If two kubeconfig files use the same name "
         "for their cluster (k3s and RKE2 use `default`), set `clusters[].kubeconfig` for each cluster in the preset."

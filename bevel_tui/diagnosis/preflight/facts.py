@@ -1,4 +1,4 @@
-"""What the checks know about one cluster."""
+"""The information about one cluster that the preflight checks use."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod, Work
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.survey import Provider
 
-#: the kinds that the checks may ask for, with their API versions
+#: the kinds that the checks may read, with their API versions
 KINDS = {
     "Node": "v1",
     "Pod": "v1",
@@ -23,10 +23,11 @@ KINDS = {
 
 @dataclass(frozen=True, slots=True)
 class ClusterFacts:
-    """`list_objects` returns the objects of one of the `KINDS`, or None if they cannot be read.
+    """A cluster as seen by the preflight checks.
 
-    It is a function, so that a deployment reads only the kinds that a rule reaches. `gets_addresses` is set if bevel-tui
-    itself gives load balancers their addresses, as in simulated and local clusters.
+    `list_objects` returns the objects of one of the `KINDS`, or None if they cannot be read. It is a function so that a
+    deployment only reads the kinds that a rule actually needs. `gets_addresses` is set if bevel-tui itself assigns load
+    balancer addresses, as it does in simulated and local clusters.
     """
 
     list_objects: Callable[[str], Sequence[Object] | None]
@@ -35,26 +36,26 @@ class ClusterFacts:
     gets_addresses: bool = False
 
     def is_readable(self, kind: str) -> bool:
-        """Whether the user may list a kind."""
+        """Return whether the user is allowed to list objects of a kind."""
         return self.list_objects(kind) is not None
 
     def list_views(self, kind: str) -> list[KubeObject]:
-        """The objects of a kind. Empty if they cannot be read."""
+        """Return the objects of a kind, or an empty list if they cannot be read."""
         return [KubeObject(obj) for obj in self.list_objects(kind) or ()]
 
     @property
     def nodes(self) -> list[KubeObject]:
-        """The nodes."""
+        """The cluster's Kubernetes nodes."""
         return self.list_views("Node")
 
     @property
     def pods(self) -> list[Pod]:
-        """The pods that have not ended."""
+        """The pods that have not terminated."""
         return [pod for pod in map(Pod, self.list_objects("Pod") or ()) if not pod.has_ended]
 
     @property
     def deployments(self) -> list[Workload]:
-        """The Deployments."""
+        """The cluster's Deployments."""
         return [Workload(obj) for obj in self.list_objects("Deployment") or ()]
 
     @property
@@ -71,10 +72,10 @@ def list_node_addresses(node: KubeObject) -> list[str]:
 
 
 def is_eks_auto_mode(nodes: Sequence[Object]) -> bool:
-    """Whether EKS Auto Mode manages all of these nodes."""
+    """Return whether EKS Auto Mode manages all of the given nodes."""
     return {node.labels.get("eks.amazonaws.com/compute-type") for node in map(KubeObject, nodes)} == {"auto"}
 
 
 def read_snapshot(snapshot: ClusterSnapshot) -> ClusterFacts:
-    """Return the facts in a snapshot. Its pods and Services may be those of a few namespaces only."""
+    """Return the `ClusterFacts` for a snapshot, whose pods and Services may cover only a few namespaces."""
     return ClusterFacts(snapshot.objects.get)

@@ -1,7 +1,8 @@
-"""Checks of whether a Service of type LoadBalancer will get an address.
+"""Predict whether a Service of type LoadBalancer will get an address.
 
-ServiceLB, the load balancer of k3s and an option of RKE2, publishes a Service through host ports, so each port can be used
-once per node. Other load balancers have addresses of their own, and do not conflict with an ingress controller's host ports.
+ServiceLB, which is the default in k3s and optional in RKE2, publishes a Service through host ports, so each port can
+only be used once per node. Other load balancers have their own addresses and do not conflict with an ingress
+controller's host ports.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.survey import Provider
 
 CODE = "SVC-LBPEND"
-#: the ports of a gateway, for a check that has no plan yet
+#: the gateway ports to assume if there is no plan yet
 WEB_PORTS = (80, 443)
 USE_NODE_PORTS = (
     "set `gateway_service: NodePort` and `gateway_address: ADDRESS` for this cluster in the preset, and forward the ports "
@@ -29,7 +30,7 @@ INSTALL_BALANCER = f"Install a load balancer controller, such as MetalLB. Or {US
 
 _CONTROLLER_PODS = r"load-?balancer|metallb|kube-vip|openelb|purelb|loxilb"
 METALLB_GROUP = "metallb.io"
-#: label of nodes that a load balancer leaves out; kubeadm and Talos set it on control plane nodes
+#: the label that excludes a node from load balancers; kubeadm and Talos set it on control plane nodes
 EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
 INCLUDE_NODES = (
     "Remove the label from the nodes that should receive traffic from the load balancer, or add nodes without it."
@@ -40,15 +41,15 @@ _LOCAL_REMEDIES: Mapping[Provider, str] = {
     "kind": "Run cloud-provider-kind, or use `bevel-tui deploy --local`.",
     "minikube": "Keep `minikube tunnel` running, or enable the metallb addon.",
 }
-#: schemes of a node's providerID that come without load balancers. Any other belongs to a cloud's controller
+#: providerID schemes of platforms that have no load balancers; any other scheme indicates a cloud controller
 _SELF_MANAGED = ("", "k3s", "rke2", "kind", "talos", "vsphere", "proxmox", "metal3")
 
-#: labels of ServiceLB's pods, and of the nodes to which it is limited [k3s: pkg/cloudprovider/servicelb.go]
+#: labels on ServiceLB's pods, and on the nodes that it is restricted to [k3s: pkg/cloudprovider/servicelb.go]
 _SERVICE_NAME = "svccontroller.k3s.cattle.io/svcname"
 _SERVICE_NAMESPACE = "svccontroller.k3s.cattle.io/svcnamespace"
 _ENABLED = "svccontroller.k3s.cattle.io/enablelb"
 _TOLERATED_TAINTS = ("node-role.kubernetes.io/", "CriticalAddonsOnly", "node.kubernetes.io/")
-#: annotations of a node with the options of its k3s or RKE2, as a JSON list
+#: node annotations that contain the k3s or RKE2 command line as a JSON list
 _K3S_OPTIONS = "k3s.io/node-args"
 _RKE2_OPTIONS = "rke2.io/node-args"
 #: how to remove the ingress controller that a distribution installs, by the name of its Service or DaemonSet
@@ -63,7 +64,7 @@ _BUNDLED_INGRESSES = {
 
 @dataclass(frozen=True, slots=True)
 class BalancerSupport:
-    """Whether a new Service gets an address (None: unknown), and why. `problem` is set if it does not."""
+    """Whether a new Service will get an address (None if unknown), and why. `problem` is set if it will not."""
 
     is_available: bool | None
     reason: str
@@ -72,7 +73,7 @@ class BalancerSupport:
 
 @dataclass(frozen=True, slots=True)
 class _PortHolder:
-    """A Service or workload that uses some of the wanted ports. `name` includes the namespace."""
+    """A Service or workload that occupies some of the required ports. `name` includes the namespace."""
 
     kind: str
     name: str
@@ -83,21 +84,26 @@ class _PortHolder:
 def check_load_balancer(
     facts: ClusterFacts, ports: Collection[int] = WEB_PORTS, service: ObjectRef | None = None
 ) -> BalancerSupport:
-    """Tell whether a Service with these ports gets an address. `service` is that Service, which may exist already."""
+    """Predict whether a Service with the given ports will get an address.
+
+    `service` identifies that Service, so that it is not mistaken for a conflict if it already exists.
+    """
     if facts.provider in _CLOUDS:
         return BalancerSupport(True, f"{_CLOUDS[facts.provider]} provides load balancers")
-    sign = _find_sign_of_controller(facts)
-    if sign is None and _has_service_lb(facts):
+    evidence = _detect_controller(facts)
+    if evidence is None and _has_service_lb(facts):
         return _check_service_lb(facts, ports, service)
-    if sign is not None:
-        return _check_metallb(facts) or BalancerSupport(True, sign)
+    if evidence is not None:
+        return _check_metallb(facts) or BalancerSupport(True, evidence)
     if facts.gets_addresses:
         return BalancerSupport(True, "Services get an address on this machine")
     if facts.provider in _LOCAL_REMEDIES:
         return _warn(f"{facts.provider} has no load balancer by default", _LOCAL_REMEDIES[facts.provider])
     if not facts.nodes or not facts.is_readable("Service") or not is_self_managed(facts):
-        return BalancerSupport(None, "no Service of type LoadBalancer shows whether the cluster has a load balancer")
-    return _warn("the cluster shows no sign of a load balancer, so the gateway may get no address", INSTALL_BALANCER)
+        return BalancerSupport(None, "there is no LoadBalancer Service to show whether the cluster has a load balancer")
+    return _warn(
+        "no load balancer was detected in the cluster, so the gateway may not get an address", INSTALL_BALANCER
+    )
 
 
 def _warn(cause: str, remedy: str) -> BalancerSupport:
@@ -105,13 +111,13 @@ def _warn(cause: str, remedy: str) -> BalancerSupport:
 
 
 def _check_metallb(facts: ClusterFacts) -> BalancerSupport | None:
-    """Warn about the two defaults with which an installed MetalLB does nothing."""
+    """Warn if MetalLB is installed but has no address pool, or if every node is excluded from load balancers."""
     if METALLB_GROUP not in facts.api_groups:
         return None
     has_addresses = any(service.balancer_entries for service in facts.balancers)
     if not has_addresses and facts.is_readable("IPAddressPool") and not facts.list_views("IPAddressPool"):
         remedy = f"Create an IPAddressPool, and an L2Advertisement or BGPAdvertisement for it. Or {USE_NODE_PORTS}."
-        return _warn("MetalLB has no IPAddressPool, so the gateway may get no address", remedy)
+        return _warn("MetalLB has no IPAddressPool, so the gateway may not get an address", remedy)
     if excludes_all_nodes(facts):
         cause = f"every node has the label {EXCLUDED}, so MetalLB may not announce the gateway's address"
         return BalancerSupport(False, cause, Problem(cause, INCLUDE_NODES, code="SVC-NONODE", severity="warning"))
@@ -119,18 +125,18 @@ def _check_metallb(facts: ClusterFacts) -> BalancerSupport | None:
 
 
 def excludes_all_nodes(facts: ClusterFacts) -> bool:
-    """Whether every node is excluded from load balancers. Some controllers ignore that."""
+    """Return whether every node is labelled as excluded from load balancers. Some controllers ignore this label."""
     return bool(facts.nodes) and all(EXCLUDED in node.labels for node in facts.nodes)
 
 
 def is_self_managed(facts: ClusterFacts) -> bool:
-    """Whether nothing shows that a cloud manages the cluster or its nodes."""
+    """Return whether there is no sign that a cloud provider manages the cluster or its nodes."""
     schemes = {node.spec.text("providerID").partition(":")[0] for node in facts.nodes}
     return facts.provider not in _CLOUDS and schemes.issubset(_SELF_MANAGED)
 
 
 def has_private_addresses(facts: ClusterFacts) -> bool:
-    """Whether a self-managed cluster has only private addresses, so that other sites reach it through NAT."""
+    """Return whether a self-managed cluster has only private addresses, so that other sites must reach it through NAT."""
     if facts.gets_addresses or not is_self_managed(facts):
         return False
     addresses = [address for service in facts.balancers for address in balancer_addresses(service)]
@@ -138,14 +144,14 @@ def has_private_addresses(facts: ClusterFacts) -> bool:
     return bool(addresses) and all(map(is_private, addresses))
 
 
-def _find_sign_of_controller(facts: ClusterFacts) -> str | None:
-    """Return what shows a load balancer other than ServiceLB, which publishes the addresses of nodes."""
+def _detect_controller(facts: ClusterFacts) -> str | None:
+    """Describe the evidence for a load balancer controller other than ServiceLB, or return None if there is none."""
     node_addresses = {address for node in facts.nodes for address in list_node_addresses(node)}
     for service in facts.balancers:
         addresses = balancer_addresses(service) if service.balancer_entries else ()
         is_on_nodes = node_addresses.issuperset(addresses) or not facts.nodes
         if addresses and not (is_on_nodes and _has_service_lb(facts)):
-            return f"Service {service.namespace}/{service.name} has {addresses[0]}"
+            return f"Service {service.namespace}/{service.name} has address {addresses[0]}"
     for group, name in _CONTROLLER_GROUPS.items():
         if group in facts.api_groups:
             return f"{name} is installed"
@@ -161,21 +167,21 @@ def _is_service_lb_pod(pod: Pod) -> bool:
 
 
 def _list_options(facts: ClusterFacts, annotation: str) -> list[str]:
-    """The words in the options of all k3s or RKE2 servers. Agents have no options for ServiceLB."""
+    """Return the words in the command lines of all k3s or RKE2 servers. Agents have no ServiceLB options."""
     options = (re.findall(r"[\w-]+", node.annotations.get(annotation, "")) for node in facts.nodes)
     return [word for words in options if words[:1] == ["server"] for word in words]
 
 
 def _shows_service_lb(facts: ClusterFacts) -> bool:
     k3s_options = _list_options(facts, _K3S_OPTIONS)
-    if k3s_options and "servicelb" not in k3s_options:  # it is only named to disable it
+    if k3s_options and "servicelb" not in k3s_options:  # the options only mention it to disable it
         return True
     rke2_options = " ".join(_list_options(facts, _RKE2_OPTIONS))
     return bool(re.search(r"--enable-servicelb(?! false)", rke2_options)) or any(map(_is_service_lb_pod, facts.pods))
 
 
 def _has_service_lb(facts: ClusterFacts) -> bool:
-    """A k3s has ServiceLB unless its options say otherwise."""
+    """Return whether the cluster runs ServiceLB, which k3s does unless it is disabled."""
     return _shows_service_lb(facts) or (facts.provider == "k3s" and not _list_options(facts, _K3S_OPTIONS))
 
 
@@ -192,7 +198,7 @@ def _check_service_lb(facts: ClusterFacts, ports: Collection[int], service: Obje
 
 
 def _list_service_lb_nodes(facts: ClusterFacts) -> set[str]:
-    """The nodes on which ServiceLB can run its pods."""
+    """Return the names of the nodes on which ServiceLB can run its pods."""
     labelled_nodes = [node for node in facts.nodes if node.labels.get(_ENABLED) == "true"]
     return {node.name for node in labelled_nodes or facts.nodes if not _repels_service_lb(node)}
 
@@ -203,7 +209,9 @@ def _repels_service_lb(node: KubeObject) -> bool:
 
 
 def _list_port_holders(facts: ClusterFacts, ports: Collection[int], service: ObjectRef | None) -> Iterator[_PortHolder]:
-    """Yield the pods that hold the ports, and then the Services, which still show a conflict if pods cannot be read."""
+    """Yield the pods that occupy any of the ports, followed by the Services, which reveal a conflict even if pods
+    cannot be read.
+    """
     own_name = f"{service.namespace}/{service.name}" if service else ""
     for pod in facts.pods:
         holder = _identify_holder(pod, _list_host_ports(pod).intersection(ports))
@@ -217,7 +225,7 @@ def _list_port_holders(facts: ClusterFacts, ports: Collection[int], service: Obj
 
 
 def _list_host_ports(pod: Pod) -> frozenset[int]:
-    """The API server also fills in `hostPort` for pods on the host's network."""
+    """Return a pod's TCP host ports. The API server also fills in `hostPort` for pods that use the host network."""
     ports = [port for container in pod.pod_spec.containers for port in container.parts("ports")]
     return frozenset(port.number("hostPort") for port in ports if port.text("protocol") in ("", "TCP"))
 
@@ -240,19 +248,19 @@ def _describe_holder(holder: _PortHolder) -> Problem:
 
 
 def explain_port_conflict(facts: ClusterFacts, ports: Collection[int], service: ObjectRef) -> Problem:
-    """Return the problem of a Service whose ServiceLB pods are known to find no node with free ports."""
+    """Explain why a Service's ServiceLB pods cannot find a node with free ports."""
     holder = next(_list_port_holders(facts, ports, service), None)
     if holder:
         return _describe_holder(holder)
     remedy = (
-        "Remove the Service or the pod with a hostPort that uses them. k3s starts Traefik on ports 80 and 443 unless you "
+        "Remove the Service or hostPort pod that is using these ports. k3s starts Traefik on ports 80 and 443 unless you "
         f"specify `--disable traefik`. Otherwise, {USE_NODE_PORTS}."
     )
-    return Problem("another program is using its ports on every node", remedy, code=CODE)
+    return Problem("its ports are already in use on every node", remedy, code=CODE)
 
 
 def list_service_lb_pods(facts: ClusterFacts, service: ObjectRef) -> list[Pod]:
-    """Return the pods with which ServiceLB publishes a Service."""
+    """Return the pods that ServiceLB uses to publish a Service."""
     return [
         pod
         for pod in facts.pods

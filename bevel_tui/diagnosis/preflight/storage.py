@@ -1,4 +1,4 @@
-"""Checks of whether new claims will get volumes: the StorageClass must exist, and something must provision for it."""
+"""Predict whether new claims will get volumes: the StorageClass must exist, and its provisioner must be running."""
 
 from __future__ import annotations
 
@@ -22,16 +22,16 @@ _MIGRATED = {
     "kubernetes.io/cinder": "cinder.csi.openstack.org",
     "kubernetes.io/vsphere-volume": "csi.vsphere.vmware.com",
 }
-#: provisioners without a CSI driver, with a part of the name of their Deployment or its image
+#: provisioners that are not CSI drivers, each with a substring of its Deployment's name or image
 _DEPLOYMENTS = {
     "rancher.io/local-path": "local-path",
     "microk8s.io/hostpath": "hostpath-provisioner",
     "openebs.io/local": "localpv",
 }
-#: EKS Auto Mode attaches only the volumes of its own driver, although the cluster has the class gp2
+#: EKS Auto Mode only attaches volumes from its own driver, even though the cluster has a gp2 class
 _NOT_IN_AUTO_MODE = ("kubernetes.io/aws-ebs", "ebs.csi.aws.com")
 _AUTO_MODE_DRIVER = "ebs.csi.eks.amazonaws.com"
-_OTHER_CLASS = "Before the first deployment, you can also name another class in `clusters[].storage.class`."
+_OTHER_CLASS = "Before the first deployment, you can also choose a different class with `clusters[].storage.class`."
 
 
 def find_default_class(classes: Sequence[Object]) -> KubeObject | None:
@@ -41,7 +41,10 @@ def find_default_class(classes: Sequence[Object]) -> KubeObject | None:
 
 
 def check_storage(facts: ClusterFacts, class_name: str | None = None, claims: int = 1) -> Problem | None:
-    """Report why this many new claims of a class (None: the default class) would stay Pending."""
+    """Report why new claims would stay Pending.
+
+    `claims` is their number, and `class_name` is None for the default class.
+    """
     if not facts.is_readable("StorageClass"):
         return None
     usable = _list_usable_classes(facts)
@@ -60,7 +63,7 @@ def _list_usable_classes(facts: ClusterFacts) -> list[KubeObject]:
 
 
 def describe_missing_class(facts: ClusterFacts, class_name: str | None) -> Problem:
-    """Return the problem of claims whose class does not exist, or that have no class in a cluster without a default."""
+    """Return the problem to report if a StorageClass does not exist, or if the cluster has no default class."""
     names = sorted(entry.name for entry in _list_usable_classes(facts))
     cause = f"the cluster has no StorageClass {class_name}" if class_name else "the cluster has no default StorageClass"
     if len(names) < len(facts.list_views("StorageClass")):
@@ -72,7 +75,7 @@ def describe_missing_class(facts: ClusterFacts, class_name: str | None) -> Probl
         mark = f"kubectl --context CONTEXT annotate --overwrite storageclass {quoted(names[0])} {DEFAULT_CLASS}=true"
         remedy = f"Before the first deployment, {choice}. Or mark a class as the default: `{mark}`."
     elif is_eks_auto_mode(facts.nodes):
-        remedy = f"Create a StorageClass with the provisioner {_AUTO_MODE_DRIVER}, and name it in `clusters[].storage.class`."
+        remedy = f"Create a StorageClass with the provisioner {_AUTO_MODE_DRIVER}, and set `clusters[].storage.class` to its name."
     else:
         wanted = f"the StorageClass {class_name}" if class_name else "a default StorageClass"
         remedy = f"Install a storage driver, such as Longhorn or local-path-provisioner, with {wanted}."
@@ -80,7 +83,10 @@ def describe_missing_class(facts: ClusterFacts, class_name: str | None) -> Probl
 
 
 def check_static_volumes(facts: ClusterFacts, storage_class: KubeObject, claims: int) -> Problem | None:
-    """Warn if a class without a provisioner has too few volumes. Somebody may add them while the claims wait."""
+    """Warn if a class without a provisioner has too few volumes.
+
+    This is not an error, because volumes can still be added while the claims are pending.
+    """
     if storage_class.text("provisioner") != _NO_PROVISIONER or not facts.is_readable("PersistentVolume"):
         return None
     available = sum(
@@ -102,12 +108,12 @@ def _check_provisioner(facts: ClusterFacts, storage_class: KubeObject) -> Proble
     driver = _MIGRATED.get(provisioner, provisioner)
     if not _is_driver_missing(facts, driver):
         return None
-    cause = f"the storage driver {driver} of StorageClass {storage_class.name} does not seem to be running"
+    cause = f"the storage driver {driver} for StorageClass {storage_class.name} does not seem to be running"
     return Problem(cause, advise_missing_driver(driver), code="PVC-PROV", severity="warning")
 
 
 def _is_driver_missing(facts: ClusterFacts, driver: str) -> bool:
-    """False if that is unknown, as for a provisioner that can have any name."""
+    """Return whether a storage driver is known not to be running. Unfamiliar provisioners are assumed to be running."""
     part = _DEPLOYMENTS.get(driver)
     if part:
         running = [each for each in facts.deployments if each.status.number("readyReplicas")]
@@ -121,5 +127,5 @@ def _is_driver_missing(facts: ClusterFacts, driver: str) -> bool:
 
 def advise_missing_driver(driver: str) -> str:
     """Return the remedy for a storage driver that is not running."""
-    add_on = " (on EKS: the add-on aws-ebs-csi-driver)" if driver == "ebs.csi.aws.com" else ""
+    add_on = " (on EKS, the aws-ebs-csi-driver add-on)" if driver == "ebs.csi.aws.com" else ""
     return f"Install the driver {driver} in the cluster{add_on}. {_OTHER_CLASS}"

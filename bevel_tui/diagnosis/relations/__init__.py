@@ -1,1 +1,1 @@
-"""Programs that act on objects: controllers, autoscalers and operators. Rules and causes both ask for them."""
+"""Relate objects to the controllers, autoscalers and operators that act on them. Used by both rules/ and causes/."""

@@ -1,4 +1,4 @@
-"""Releases in a snapshot that Argo CD applies. Helm has no records of them."""
+"""Find the releases in a snapshot that Argo CD manages, and that therefore have no Helm records."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from bevel_tui.records.text.shell import quoted
 
 
 def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[SnapshotStep]) -> Mapping[tuple[str, str], str]:
-    """The Applications of these steps' releases, by (namespace, release). Other releases are left out."""
-    helms = {(release.namespace, release.name) for release in cluster.releases}
+    """Return the Argo CD Application of each step's release, by (namespace, release). Other releases are omitted."""
+    helm_releases = {(release.namespace, release.name) for release in cluster.releases}
     applications: dict[tuple[str, str], str] = {}
     for step in steps:
         place = (step.namespace or "", step.release or "")
-        if not step.release or step.cluster != cluster.cluster or place in helms:
+        if not step.release or step.cluster != cluster.cluster or place in helm_releases:
             continue
         for key in step.renders:
             application = application_of(cluster.find(*key.split("/", 2)))
@@ -27,7 +27,7 @@ def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[SnapshotStep]) -> 
 
 
 def advise_on_argocd(snapshot: Snapshot, cluster: str, kind: str, namespace: str | None, name: str) -> str | None:
-    """What to do about an object, or a release, that Argo CD applies. None if Argo CD does not apply it."""
+    """Return advice for an object or release that Argo CD manages, or None if Argo CD does not manage it."""
     cluster_snapshot = snapshot.cluster(cluster)
     if cluster_snapshot is None:
         return None
@@ -43,7 +43,7 @@ def advise_on_argocd(snapshot: Snapshot, cluster: str, kind: str, namespace: str
     if not application:
         return None
     return (
-        f"{MANAGER} applies {kind} {name} through Application {application}. bevel-tui does not change it.\n\n"
-        "To make changes, edit its values in the Git repository. To apply it again:\n"
+        f"{MANAGER} manages {kind} {name} through Application {application}, so bevel-tui does not change it.\n\n"
+        "To make changes, edit its values in the Git repository. To reapply it:\n"
         f"  argocd app sync {quoted(application)}"
     )

@@ -1,8 +1,8 @@
-"""Programs for which other objects wait: schedulers, storage drivers, controllers.
+"""Find the controllers that other objects are waiting for, including schedulers and storage drivers.
 
-Kubernetes reports nothing if such a program does not run: the objects only wait. `waiting_objects` names the program that should
-act. The collection of snapshots searches the whole cluster for these programs, and stores each result as an object of kind
-`ACTOR` (`build_actor`). `find_program` returns it to the rules.
+Kubernetes reports nothing if such a controller is not running, and the objects simply keep waiting. `waiting_objects`
+determines which controller should act. The snapshot collector then searches the whole cluster for it, and stores the
+result as an object of kind `ACTOR` (see `build_actor`). Rules look it up with `find_program`.
 """
 
 from __future__ import annotations
@@ -18,13 +18,16 @@ from bevel_tui.records.objects import JsonField, JsonView, KubeObject, MutableOb
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 ACTOR = "Actor"
-#: kinds of workloads that programs run in
+#: kinds of long-running workloads
 PROGRAMS = ("Deployment", "StatefulSet", "DaemonSet")
 
 
 class Role:
-    """What a program does for waiting objects. `title` names it and may use ``{program}``. `pattern` matches the names and
-    images of programs with this role."""
+    """The job that a controller does for waiting objects.
+
+    `title` is its name in messages, and may contain ``{program}``. `pattern` matches the names and images of
+    controllers that have this role.
+    """
 
     def __init__(self, title: str, pattern: str) -> None:
         self.title = title
@@ -54,25 +57,28 @@ ROLES: dict[str, Role] = {
     "control": Role("{program}", r"kube-(?:apiserver|controller-manager|scheduler)"),
     "mounts": Role("storage driver {program}", r"csi|longhorn"),
 }
-#: roles of DaemonSets whose pod only explains a problem on its node. Their logs always have errors, so only lines with a subject count
+#: Roles of DaemonSets whose pods can only explain problems on their own node. Their logs always contain errors, so only
+#: lines that mention the wait's subject count.
 NODE_AGENTS = frozenset({"mounts", "traffic"})
-#: the role of the control plane's static pods, which have no workload. Their label `component` names the program
+#: the role of the control plane's static pods, which have no workload and are identified by their `component` label
 CONTROL_PLANE = "control"
-#: parts of names that do not distinguish programs
+#: name parts that are too generic to identify a controller
 _GENERIC = LazyRegex(
     r"admission|aws|class|cloud|cncf|com|controller|csi|default|dev|driver|ingress|io|kubernetes|k8s|net|org|plugin|provisioner|"
     r"scheduler|service|sigs|storage|x"
 )
-#: roles of which a cluster mostly has one program, whatever name the object requests
-_ONLY = frozenset({"autoscaler", "balancer", "cloud", "issuer", "names", "records", "releases", "network"})
-#: roles of programs that networks need all the time, although no object shows that it waits for them
-_SERVING = ("ingress", "records")
+#: roles that a cluster usually has only one controller for, regardless of the name that an object requests
+_SINGLETON_ROLES = frozenset({"autoscaler", "balancer", "cloud", "issuer", "names", "records", "releases", "network"})
+#: roles that a network needs at all times, even though no object shows that it is waiting for them
+_ALWAYS_NEEDED_ROLES = ("ingress", "records")
 
 
 class Wait(NamedTuple):
-    """An object (``Kind/namespace/name``) that waits for a program with a role. `program` is the name by which the object
-    requests it, empty for any program with the role. With a `subject`, only the lines in the program's log that
-    contain it explain the problem."""
+    """An object (``Kind/namespace/name``) that is waiting for a controller with a given role.
+
+    `program` is the controller name that the object requests, or empty if any controller with the role will do. If
+    `subject` is set, only the controller's log lines that contain it can explain the problem.
+    """
 
     key: str
     role: str
@@ -81,8 +87,10 @@ class Wait(NamedTuple):
 
 
 def choose_programs(objects: Mapping[str, Object], wait: Wait) -> tuple[str, ...]:
-    """Return the keys of the workloads that can act, from whole objects by key. They have the role, and most of the parts of the
-    requested name."""
+    """Return the keys of the workloads that have a wait's role and best match the requested name.
+
+    `objects` contains the complete objects by key.
+    """
     workloads = {key: Workload(obj) for key, obj in objects.items()}
     if wait.role == CONTROL_PLANE:
         pod_keys = (key for key in workloads if key.startswith("Pod/"))
@@ -91,7 +99,7 @@ def choose_programs(objects: Mapping[str, Object], wait: Wait) -> tuple[str, ...
     scores = _score_programs(workloads, wait, parts)
     best = max(scores.values(), default=0)
     programs = tuple(key for key, score in scores.items() if score == best)
-    if parts and not best and wait.role not in _ONLY:  # all of them have another name
+    if parts and not best and wait.role not in _SINGLETON_ROLES:  # none of them matches the requested name
         programs = ()
     return _add_storage_programs(programs, workloads, parts) if wait.role == "driver" else programs
 
@@ -101,7 +109,7 @@ def _split_name(program: str) -> set[str]:
 
 
 def _score_programs(workloads: Mapping[str, Workload], wait: Wait, name_parts: set[str]) -> dict[str, int]:
-    """How well each workload with the role fits the requested name. The whole name is better than all of its parts."""
+    """Score how well each workload with the role matches the requested name. Matching the whole name scores highest."""
     scores = {}
     for key, workload in workloads.items():
         if key.startswith("Pod/") or (wait.role in NODE_AGENTS and not key.startswith("DaemonSet/")):
@@ -118,21 +126,21 @@ def _add_storage_programs(
     drivers: tuple[str, ...], workloads: Mapping[str, Workload], name_parts: set[str]
 ) -> tuple[str, ...]:
     if name_parts and not drivers:
-        # products such as Longhorn and Rook install their drivers themselves, once their manager runs
+        # products such as Longhorn and Rook install their own drivers once their manager is running
         return tuple(key for key, workload in workloads.items() if name_parts <= set(workload.name.split("-")))
-    # storage systems such as LINSTOR have an agent on each node besides their driver
+    # storage systems such as LINSTOR run an agent on each node in addition to their driver
     agents = (key for key, workload in workloads.items() if _is_failing_agent(workload, name_parts))
     return tuple(dict.fromkeys((*drivers, *agents)))
 
 
 def _is_failing_agent(workload: Workload, name_parts: set[str]) -> bool:
-    """Whether a DaemonSet has one of these parts in its name, and pods that are not ready."""
+    """Return whether a DaemonSet has unready pods and one of `name_parts` in its name."""
     is_incomplete = workload.status.number("numberReady") < workload.status.number("desiredNumberScheduled")
     return is_incomplete and not name_parts.isdisjoint(workload.name.split("-"))
 
 
 def describe_workload(workload: KubeObject) -> str:
-    """The words that identify a program: its names, images and arguments."""
+    """Return a workload's name, namespace, label values, images and arguments as one lowercase string for matching."""
     words = [workload.name, workload.namespace or "", *map(str, workload.labels.values())]
     for container in Workload(workload).pod_spec.containers:
         words += [container.image, *container.texts("args")]
@@ -140,15 +148,15 @@ def describe_workload(workload: KubeObject) -> str:
 
 
 def has_stopped_serving(obj: Object) -> bool:
-    """Whether a workload may serve the routes or DNS records of networks, and none of its pods is ready."""
+    """Return whether a workload looks like an ingress controller or external-dns, and has no ready pods."""
     workload = Workload(obj)
     if count_ready_pods(workload):
         return False
-    return any(ROLES[role].pattern.search(describe_workload(workload)) for role in _SERVING)
+    return any(ROLES[role].pattern.search(describe_workload(workload)) for role in _ALWAYS_NEEDED_ROLES)
 
 
 def find_stopped_component(snapshot: ClusterSnapshot, component: str) -> tuple[str, ...]:
-    """The keys of the static pods of a control plane component. Empty if one of them is ready."""
+    """Return the keys of a control plane component's static pods, or nothing if any of them is ready."""
     pods = find_selected(snapshot, "Pod", "kube-system", {"component": component})
     if any(pod.is_ready for pod in pods):
         return ()
@@ -156,7 +164,7 @@ def find_stopped_component(snapshot: ClusterSnapshot, component: str) -> tuple[s
 
 
 def is_pod_of(pod: Pod, workload: Workload) -> bool:
-    """Whether a pod runs a program. A static pod is its own workload."""
+    """Return whether a pod belongs to a workload. A static pod counts as its own workload."""
     if pod.namespace != workload.namespace:
         return False
     selector = workload.match_labels
@@ -164,7 +172,10 @@ def is_pod_of(pod: Pod, workload: Workload) -> bool:
 
 
 def build_actor(role: str, program: str, waiting: Iterable[str], workloads: Iterable[str]) -> MutableObject:
-    """Return the object that stores which workloads can act for the waiting objects. All are keys (``Kind/namespace/name``)."""
+    """Return an `ACTOR` object that records which workloads can act on the waiting objects.
+
+    Both `waiting` and `workloads` contain keys (``Kind/namespace/name``).
+    """
     return {
         "metadata": {"name": f"{role} {program}".strip()},
         "spec": {"role": role, "program": program, "waiting": sorted(waiting)},
@@ -173,7 +184,7 @@ def build_actor(role: str, program: str, waiting: Iterable[str], workloads: Iter
 
 
 class Actor(KubeObject):
-    """An object from `build_actor`."""
+    """A view of an object that `build_actor` created."""
 
     role = JsonField(JsonView.text, "spec", "role")
     program = JsonField(JsonView.text, "spec", "program")
@@ -182,12 +193,15 @@ class Actor(KubeObject):
 
 
 def list_actors(snapshot: ClusterSnapshot) -> list[Actor]:
-    """The results of all searches for programs."""
+    """Return the results of all controller searches in a snapshot."""
     return list(map(Actor, snapshot.of(ACTOR)))
 
 
 class AwaitedProgram(NamedTuple):
-    """A program for which an object waits. `workloads` is empty if the cluster has none; `is_ready`: a pod of it is ready."""
+    """A controller that an object is waiting for.
+
+    `workloads` is empty if it was not found in the cluster. `is_ready` is true if it has a ready pod.
+    """
 
     role: str
     title: str
@@ -196,20 +210,24 @@ class AwaitedProgram(NamedTuple):
 
     @property
     def described_state(self) -> str:
-        """What is known of it, as the end of a sentence."""
+        """A clause that describes the controller's state."""
         if not self.workloads:
             return f"{self.title} is not running in the cluster"
         where = self.workloads[0].partition("/")[2]
-        return f"{self.title} ({where}) {'is running, but has not taken any action' if self.is_ready else 'has no ready pod'}"
+        if self.is_ready:
+            return f"{self.title} ({where}) is running, but has not taken any action"
+        return f"{self.title} ({where}) has no ready pods"
 
 
 def find_program(snapshot: ClusterSnapshot, key: str, role: str | None = None) -> AwaitedProgram | None:
-    """Return the program for which an object (``Kind/namespace/name``) waits. None if it was not searched."""
+    """Return the controller that an object (``Kind/namespace/name``) is waiting for, or None if there was no search for
+    one.
+    """
     return next((program for program in list_programs(snapshot, key) if role in {None, program.role}), None)
 
 
 def list_programs(snapshot: ClusterSnapshot, key: str) -> Iterator[AwaitedProgram]:
-    """Yield all programs for which an object (``Kind/namespace/name``) waits."""
+    """Yield all controllers that an object (``Kind/namespace/name``) is waiting for."""
     for actor in _index_actors(snapshot).get(key, ()):
         title = ROLES[actor.role].title.format(program=actor.program)
         is_ready = any(_is_ready(snapshot, workload) for workload in actor.workloads)
@@ -222,13 +240,13 @@ def _index_actors(snapshot: ClusterSnapshot) -> dict[str, list[Actor]]:
 
 
 def list_filters(snapshot: ClusterSnapshot, program: AwaitedProgram) -> list[str]:
-    """The arguments with which a program ignores objects (`operations.watch.watched_kinds` keeps them)."""
+    """Return the arguments that make a controller ignore objects, as recorded by `operations.watch.watched_kinds`."""
     workloads = (snapshot.find(*key.split("/")) or KubeObject() for key in program.workloads)
     return [argument for workload in workloads for argument in workload.spec.texts("filters")]
 
 
 def list_program_lines(snapshot: ClusterSnapshot, program: AwaitedProgram) -> Iterator[tuple[str, str]]:
-    """Yield the collected log lines of a program, each after the key of its log (``namespace/pod/container``)."""
+    """Yield (log key, line) for each collected log line of a controller. The key is ``namespace/pod/container``."""
     prefixes = tuple(f"{workload.partition('/')[2]}-" for workload in program.workloads)
     for source, lines in snapshot.logs.items():
         if source.startswith(prefixes):
@@ -236,7 +254,7 @@ def list_program_lines(snapshot: ClusterSnapshot, program: AwaitedProgram) -> It
 
 
 def list_mentions(snapshot: ClusterSnapshot, program: AwaitedProgram, obj: KubeObject) -> list[str]:
-    """The lines of a program's log that name an object (``namespace/name``), the newest first."""
+    """Return the lines in a controller's log that mention an object as ``namespace/name``, newest first."""
     key = f"{obj.namespace}/{obj.name}"
     lines = [line for _, line in list_program_lines(snapshot, program) if key in line]
     return [line for line in reversed(lines) if re.search(rf"\b{re.escape(key)}(?![\w.-])", line)]

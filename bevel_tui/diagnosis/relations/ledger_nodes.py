@@ -1,7 +1,8 @@
-"""What a snapshot knows about each node of a ledger: whether its pod runs, whether its programs answer, and what it reports.
+"""Collect the state of each ledger node: whether its pod is running, whether its processes respond, and its metrics.
 
-A node works if it answers. One whose program is silent is ``down``, even if its pod is ready, unless only clients need that program.
-A node that could not be looked at is ``unseen``, which is neither ready nor down. Verdicts keep these three apart.
+A node is working if it responds. A node with an unresponsive process is ``down`` even if its pod is ready, unless only
+clients need that process. A node that could not be observed is ``unseen``, which the health evaluation treats as
+neither ready nor down.
 """
 
 from __future__ import annotations
@@ -35,18 +36,22 @@ from bevel_tui.records.snapshot import (
     SnapshotStep,
 )
 
-#: seconds in which nodes find each other after a start or a join. Simulated nodes need no time, but timestamps have whole seconds
-_DISCOVERY = 60.0
-_SIMULATED_DISCOVERY = 2.0
-#: seconds by which the loss of readiness must follow the start of a container. A restart changes both at once
-_STARTED = 10.0
+#: Seconds that nodes need to discover each other after starting or joining. Simulated nodes need no time, but
+#: timestamps are only accurate to the second.
+_DISCOVERY_SECONDS = 60.0
+_SIMULATED_DISCOVERY_SECONDS = 2.0
+#: minimum number of seconds between a container's start and a loss of readiness, because a restart changes both at once
+_RESTART_MARGIN = 10.0
 #: ``absent``: not installed yet
 State = Literal["ready", "down", "absent", "unseen"]
 
 
 @dataclass(frozen=True, slots=True)
 class LedgerShape:
-    """What the preset says about a ledger. `metrics` is None if only the pods of its nodes can be judged."""
+    """A ledger's structure according to the preset.
+
+    `metrics` is None if only the state of its pods can be evaluated.
+    """
 
     nodes: tuple[LedgerNode, ...]
     services: tuple[Service, ...]
@@ -55,18 +60,22 @@ class LedgerShape:
     has_round_timers: bool
 
     def is_overdue(self, block_age: float | None) -> bool:
-        """Whether a working chain would have made another block."""
+        """Return whether a working chain would have produced another block by now."""
         return self.metrics is not None and block_age is not None and block_age > self.metrics.longest_pause + LATENESS
 
 
 @dataclass(frozen=True, slots=True)
 class NodeState:
-    """`cluster` is the name in the snapshot. `workloads` are keys as in plans.
+    """The observed state of one ledger node.
 
-    - `pod`: a ready one, or else one that was ready and still runs. `start` identifies their start.
-    - `ready_since`, `settled`: on this machine's clock. From the latter on, the node should know the others.
-    - `unasked`: the `programs` of a ready pod from which no answer is known.
-    - `relayed`: the answers of other organizations to a request that this node has passed on.
+    - `cluster`: the cluster's name in the snapshot.
+    - `workloads`: the keys of the node's workloads, as in plans.
+    - `pod`: a ready pod, or else one that used to be ready and is still running.
+    - `start`: identifies the current start of that pod's containers.
+    - `ready_since`: when the pod became ready, on this machine's clock.
+    - `settled`: when the node should have discovered its peers, on this machine's clock.
+    - `unasked`: the `programs` in a ready pod for which there is no known response.
+    - `relayed`: other organizations' responses to a request that this node forwarded.
     """
 
     node: LedgerNode
@@ -86,52 +95,58 @@ class NodeState:
 
     @property
     def hosts(self) -> set[str]:
-        """The host names of its endpoints."""
+        """The hostnames of the node's endpoints."""
         return {endpoint.host for endpoint in self.endpoints}
 
     @property
     def is_working(self) -> bool:
-        """Whether its pod is ready and all its programs answer."""
+        """Whether the node's pod is ready and all of its processes respond."""
         return self.state == "ready" and not self.unasked
 
     @property
     def has_answered(self) -> bool:
-        """Whether it works, and its own answers show that. `is_working` also accepts the checks through its gateway."""
+        """Whether the node is working and has responded directly.
+
+        `is_working` also accepts checks through its gateway.
+        """
         return self.is_working and bool(self.answers)
 
     @property
     def is_only_unready(self) -> bool:
-        """Whether its pod has lost its readiness, although all its programs answer. It keeps its connections, and may still vote."""
+        """Whether the pod is no longer ready even though all of its processes respond.
+
+        Such a node keeps its connections and may still vote.
+        """
         return self.state == "down" and {answer.state for answer in self.answers} == {"answers"}
 
     @property
     def has_any_answer(self) -> bool:
-        """Whether something in its pod has responded, which shows that its machine is running."""
+        """Whether any process in the pod has responded, which shows that its machine is running."""
         return any(answer.state == "answers" for answer in self.answers)
 
     @property
     def is_unreachable(self) -> bool:
-        """Whether the API server could not connect to its machine."""
+        """Whether the API server failed to connect to the node's machine."""
         return any(answer.is_unreachable for answer in self.answers)
 
     @property
     def silent_programs(self) -> tuple[str, ...]:
-        """The names of the programs that hang."""
+        """The names of the processes that are not responding."""
         return tuple(answer.program for answer in self.answers if answer.state == "silent")
 
     @property
     def requests(self) -> tuple[RequestCounts, ...]:
-        """What its clients have met."""
+        """The node's counters for client requests."""
         return tuple(counts for answer in self.answers for counts in answer.requests)
 
     def find_figures(self, channel: str) -> LedgerFigures | None:
-        """What the node reports about a channel; "" on a ledger without channels."""
+        """Return the node's metrics for a channel, or None. Use "" for a ledger without channels."""
         return next((figures for figures in self.figures if figures.channel == channel), None)
 
 
 @lru_cache(maxsize=32)
 def read_shape(document: str) -> LedgerShape | None:
-    """None if the document of a network is missing, or was written by a newer version."""
+    """Return the `LedgerShape` of a network document, or None if the document is missing or from a newer version."""
     try:
         network = parse_stored(document, source="the snapshot")
     except BevelError:
@@ -143,7 +158,7 @@ def read_shape(document: str) -> LedgerShape | None:
 
 
 def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeState]:
-    """The state of each node. Empty if the network's document cannot be read."""
+    """Return the state of each ledger node, or an empty list if the network's document cannot be read."""
     shape = read_shape(network.document)
     if shape is None:
         return []
@@ -158,20 +173,24 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
         unseen = NodeState(node, cluster_name, "unseen", endpoints=endpoints)
         state = _add_answers(_read_pods(snapshot, unseen, steps.get(node.id), shape.metrics), snapshot, network)
         cluster = snapshot.cluster(state.cluster)
-        # a watch keeps the last answers from a cluster or a pod that is gone
+        # ignore the stale responses that a watch retains from a cluster or pod that is gone
         if state.state != "down" and (cluster is None or cluster.access.state == "ok"):
             state = replace(state, figures=tuple(figures.get((node.organization, node.release), ())))
-            state = replace(state, settled=_find_settling(shape, state, cluster, last_job))
+            state = replace(state, settled=_find_settled_time(shape, state, cluster, last_job))
         if state.state == "ready":
-            state = replace(state, unasked=tuple(_list_unasked(state, answering_hosts)))
+            state = replace(state, unasked=tuple(_list_unqueried(state, answering_hosts)))
         states.append(state)
     return states
 
 
-def _find_settling(shape: LedgerShape, state: NodeState, cluster: ClusterSnapshot | None, last_job: float) -> float:
-    """The time from which a node should know the others. Its start explains no halt of a chain that has made a block since."""
+def _find_settled_time(shape: LedgerShape, state: NodeState, cluster: ClusterSnapshot | None, last_job: float) -> float:
+    """Return the time by which a node should have discovered its peers.
+
+    If the chain halted after producing a block since the node started, the start cannot explain the halt, so the time
+    is no later than that block.
+    """
     started = max(state.ready_since, last_job)
-    discovery = _SIMULATED_DISCOVERY if cluster is not None and cluster.simulated else _DISCOVERY
+    discovery = _SIMULATED_DISCOVERY_SECONDS if cluster is not None and cluster.simulated else _DISCOVERY_SECONDS
     halts = [one.asked - (one.block_age or 0.0) for one in state.figures if shape.is_overdue(one.block_age)]
     return min([started + discovery, *(halt for halt in halts if halt > started)])
 
@@ -185,8 +204,11 @@ def _add_answers(state: NodeState, snapshot: Snapshot, network: NetworkFacts) ->
     return state if only_for_clients.issuperset(state.silent_programs) else replace(state, state="down")
 
 
-def _list_unasked(state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
-    """The checks through the gateway stand in for users who may not forward ports, and in earlier snapshots."""
+def _list_unqueried(state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
+    """Yield the names of a node's processes for which there is no known response.
+
+    A successful check through the gateway also counts, for users who cannot forward ports and for older snapshots.
+    """
     answered = {answer.program for answer in state.answers if answer.state == "answers"}
     if state.figures:
         answered.add(state.node.role)
@@ -213,18 +235,21 @@ def _read_pods(
     for pod in pods.get(workloads[0], ()):
         if _has_lost_readiness(cluster, pod):
             return _add_pod(replace(unseen, state="down", workloads=workloads), pod, metrics)
-    state = _judge_missing_pod(cluster, unseen.node.namespace, step)
+    state = _classify_missing_pod(cluster, unseen.node.namespace, step)
     return unseen if state == "unseen" else replace(unseen, state=state, workloads=workloads)
 
 
 def _list_workloads(step: SnapshotStep) -> tuple[str, ...]:
-    """The workloads that make up a node. Deployments beside a StatefulSet are tools, such as Fabric's CLI."""
+    """Return the keys of the workloads that make up a node.
+
+    If there is a StatefulSet, any Deployments are ignored, because they are tools such as Fabric's CLI.
+    """
     keys = [key for key in step.renders if f"/{MANAGER_PREFIX}" not in key]
     stateful_sets = tuple(key for key in keys if key.startswith("StatefulSet/"))
     return stateful_sets or tuple(key for key in keys if key.startswith("Deployment/"))
 
 
-def _judge_missing_pod(cluster: ClusterSnapshot, namespace: str, step: SnapshotStep) -> State:
+def _classify_missing_pod(cluster: ClusterSnapshot, namespace: str, step: SnapshotStep) -> State:
     if not cluster.knows("Pod") and all(pod.namespace != namespace for pod in cluster.of("Pod")):
         return "unseen"
     has_workload = any(key in index_pods(cluster) or cluster.find(*key.split("/")) for key in _list_workloads(step))
@@ -241,12 +266,12 @@ def _add_pod(state: NodeState, pod: Pod, metrics: NodeMetrics | None) -> NodeSta
 
 
 def _has_lost_readiness(cluster: ClusterSnapshot, pod: Pod) -> bool:
-    """Whether a pod has stopped being ready although all its containers have kept running."""
+    """Return whether a pod is no longer ready even though all of its containers have kept running."""
     ready = pod.condition("Ready")
     if not ready.is_false or pod.is_being_deleted or not pod.statuses:
         return False
     shortest_run = min(_measure_age(cluster, status.running.started_at) for status in pod.statuses)
-    return shortest_run > _measure_age(cluster, ready.changed_at) + _STARTED
+    return shortest_run > _measure_age(cluster, ready.changed_at) + _RESTART_MARGIN
 
 
 def _measure_age(cluster: ClusterSnapshot, moment: float | None) -> float:
@@ -254,7 +279,7 @@ def _measure_age(cluster: ClusterSnapshot, moment: float | None) -> float:
 
 
 def index_pods(cluster: ClusterSnapshot) -> dict[str, list[Pod]]:
-    """The pods by the key of their workload."""
+    """Return a cluster's pods, grouped by the key of their workload."""
     if "pods by workload" not in cluster.memo:
         index: dict[str, list[Pod]] = {}
         for pod in cluster.of("Pod"):
@@ -266,12 +291,15 @@ def index_pods(cluster: ClusterSnapshot) -> dict[str, list[Pod]]:
 
 
 def list_node_pods(cluster: ClusterSnapshot, state: NodeState) -> list[Pod]:
-    """All pods of a node that have not ended, whether they are ready or not."""
+    """Return all of a ledger node's pods that have not terminated, whether or not they are ready."""
     return [pod for key in state.workloads for pod in index_pods(cluster).get(key, ()) if not pod.has_ended]
 
 
 def is_on_dead_machine(cluster: ClusterSnapshot, pod: Pod) -> bool:
-    """Whether a pod's kubelet has stopped reporting. The Lease shows that long before the Node's condition does."""
+    """Return whether a pod's kubelet has stopped reporting.
+
+    The Lease shows this long before the Node's condition does.
+    """
     name = pod.pod_spec.node_name
     host = cluster.find("Node", None, name)
     measured = cluster.measurements.machines.get(name)
@@ -279,12 +307,18 @@ def is_on_dead_machine(cluster: ClusterSnapshot, pod: Pod) -> bool:
 
 
 def _is_serving(cluster: ClusterSnapshot, pod: Pod) -> bool:
-    """The kubelet of a dead machine cannot take back the readiness of its pods."""
+    """Return whether a pod can serve requests.
+
+    Readiness is not enough, because pods on a dead machine still appear ready.
+    """
     return pod.is_ready and not pod.is_being_deleted and not is_on_dead_machine(cluster, pod)
 
 
 def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]:
-    """Jobs join peers to channels and admit validators, after which the nodes begin to look for each other."""
+    """Yield the completion times of a network's Jobs.
+
+    Jobs join peers to channels and admit validators, after which the nodes start to discover each other.
+    """
     for cluster in snapshot.clusters:
         for key in (key for step in network.steps if step.cluster == cluster.cluster for key in step.renders):
             job = cluster.find(*key.split("/")) if key.startswith("Job/") else None
@@ -293,7 +327,7 @@ def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]
 
 
 def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[str, str], list[LedgerFigures]]:
-    """The one reading of each node, by organization and release: from its metrics, or else from the facts of its checks."""
+    """Return each node's figures by (organization, release), taken from its metrics or else from its checks."""
     stored: dict[tuple[str, str], list[LedgerFigures]] = {}
     for figures in snapshot.ledgers:
         if figures.network in {"", network.name}:
@@ -305,7 +339,7 @@ def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[st
         key = (endpoint.organization, endpoint.release)
         blank = LedgerFigures(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
         checked = list(filter(_is_complete, read_facts(facts_by_host[endpoint.host], stored.get(key, [blank])[0])))
-        # a check may be older than the loss of a channel
+        # prefer the metrics, because a check may predate the loss of a channel
         has_metrics = (network.name, *key) in asked or bool(readings.get(key) and snapshot.answers)
         readings[key] = _merge_figures(readings.get(key, []), checked, has_metrics=has_metrics)
     return readings
@@ -318,8 +352,8 @@ def _is_complete(figures: LedgerFigures) -> bool:
 def _merge_figures(
     stored: list[LedgerFigures], checked: list[LedgerFigures], *, has_metrics: bool
 ) -> list[LedgerFigures]:
-    if has_metrics:  # only a check compares keys
+    if has_metrics:  # only checks compare validator keys
         return [replace(figures, is_unlisted=any(one.is_unlisted for one in checked)) for figures in stored]
-    # earlier versions read the metrics once, so only the checks show a height that does not change
+    # earlier versions read the metrics only once, so only the checks can show that a height is not changing
     since = {figures.channel: figures.since for figures in checked}
     return [replace(figures, since=since.get(figures.channel, figures.since)) for figures in stored] or checked

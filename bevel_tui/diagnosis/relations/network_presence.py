@@ -1,4 +1,4 @@
-"""Whether a network is deployed, stopped, or being changed by a run."""
+"""Determine whether a network is deployed, stopped, or being changed by a run."""
 
 from __future__ import annotations
 
@@ -12,36 +12,38 @@ from bevel_tui.records.network_record import HOME, founding_name, inventory_name
 from bevel_tui.records.objects import Workload, WorkloadKind
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 
-#: seconds after its last renewal for which a Lease is valid (clusters/state/lease.py)
-_LEASE = 60.0
+#: seconds for which a Lease stays valid after its last renewal (clusters/state/lease.py)
+_LEASE_SECONDS = 60.0
 
 
 @cache_in_snapshot
 def at_work(snapshot: Snapshot, network: str) -> bool:
-    """Whether a run holds the network's Lease in any cluster."""
+    """Return whether a run holds the network's Lease in any cluster."""
     for cluster in snapshot.clusters:
         for lease in cluster.of("Lease"):
             spec = lease.spec
             if lease.name != f"bevel-tui-{network}" or not spec.flag("holderIdentity"):
                 continue
             renewed = spec.time("renewTime")
-            if renewed is not None and cluster.now - renewed < _LEASE:
+            if renewed is not None and cluster.now - renewed < _LEASE_SECONDS:
                 return True
     return False
 
 
 def has_releases(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Whether Helm has installed releases of a network. Also True if the releases cannot be read. A gateway of
-    another network does not count."""
-    homes = {step.cluster for step in network.steps if step.release and step.managed}
-    for cluster in map(snapshot.cluster, homes):
+    """Return whether Helm has installed any of a network's releases, or True if the releases cannot be read.
+
+    A gateway that belongs to another network does not count.
+    """
+    cluster_names = {step.cluster for step in network.steps if step.release and step.managed}
+    for cluster in map(snapshot.cluster, cluster_names):
         if cluster is None or not shows_releases(cluster) or _has_release(cluster, network.name, network.steps):
             return True
-    return not homes
+    return not cluster_names
 
 
 def shows_releases(cluster: ClusterSnapshot) -> bool:
-    """Whether the releases of a cluster were read. Helm keeps them in Secrets."""
+    """Return whether a cluster's releases could be read, which requires access to Helm's Secrets."""
     return cluster.access.state == "ok" and cluster.knows("Secret")
 
 
@@ -52,34 +54,37 @@ def _has_release(cluster: ClusterSnapshot, network: str, steps: Iterable[Snapsho
 
 
 def is_installed(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
-    """Whether Helm has a record of the step's release."""
+    """Return whether Helm has a record of the step's release."""
     return any((release.namespace, release.name) == (step.namespace, step.release) for release in cluster.releases)
 
 
 def find_deployed(cluster: ClusterSnapshot, step: SnapshotStep) -> ReleaseState | None:
-    """The step's release, if its last operation has succeeded."""
+    """Return the step's release if its last operation succeeded, and otherwise None."""
     wanted = (step.namespace, step.release, "deployed")
     return next((one for one in cluster.releases if (one.namespace, one.name, one.status) == wanted), None)
 
 
 def list_observed_steps(snapshot: Snapshot) -> Iterator[tuple[NetworkFacts, ClusterSnapshot, SnapshotStep]]:
-    """The steps in the clusters of a snapshot, each after its network and its cluster."""
+    """Yield (network, cluster, step) for each step whose cluster is in the snapshot."""
     for network, cluster in product(snapshot.networks, snapshot.clusters):
         yield from ((network, cluster, step) for step in network.steps if step.cluster == cluster.cluster)
 
 
 def list_planned_releases(network: NetworkFacts, cluster: ClusterSnapshot) -> list[SnapshotStep]:
-    """The steps that install a release of this operator in a cluster."""
+    """Return the steps that install the current operator's releases in a cluster."""
     return [step for step in network.steps if step.release and step.managed and step.cluster == cluster.cluster]
 
 
 def has_inventory(snapshot: Snapshot, network: str) -> bool:
-    """Whether a cluster has the inventory of a network. It exists from the first change until `destroy`."""
+    """Return whether any cluster has a network's inventory, which exists from the first change until `destroy`."""
     return any(cluster.find("ConfigMap", HOME, inventory_name(network)) is not None for cluster in snapshot.clusters)
 
 
 def is_stopped(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Whether a network was removed with its data kept: only its founding record is left. Its gateway may have stayed."""
+    """Return whether a network was removed with its data retained.
+
+    Only the founding record of a stopped network is left, and possibly its gateway.
+    """
     record = founding_name(network.name)
     has_founding = any(cluster.find("ConfigMap", HOME, record) is not None for cluster in snapshot.clusters)
     if not has_founding or has_inventory(snapshot, network.name) or at_work(snapshot, network.name):
@@ -91,8 +96,10 @@ def is_stopped(snapshot: Snapshot, network: NetworkFacts) -> bool:
 
 
 def may_be_deployed(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Whether any part of a network is deployed, or should be. A network that was never deployed, or is stopped, does not
-    answer, and this is not a problem."""
+    """Return whether any part of a network is deployed, or should be.
+
+    If not, the network was never deployed or is stopped, so it is normal that it does not respond.
+    """
     if is_stopped(snapshot, network):
         return False
     is_recorded = has_releases(snapshot, network) or has_inventory(snapshot, network.name)
@@ -107,11 +114,14 @@ def _has_workloads(snapshot: Snapshot, network: NetworkFacts, kinds: Container[s
 
 
 def list_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kind: WorkloadKind) -> list[Workload]:
-    """A step's workloads of one kind, as far as they exist."""
+    """Return a step's workloads of one kind, skipping any that do not exist."""
     keys = (split_key(key) for key in step.renders if key.startswith(f"{kind}/"))
     return [workload for _, namespace, name in keys if (workload := cluster.find(kind, namespace, name))]
 
 
 def has_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kinds: Container[str] = PROGRAMS) -> bool:
-    """Whether a step's workloads exist. Argo CD and Flux install them without a record of Helm in their namespace."""
+    """Return whether any of a step's workloads exist.
+
+    This also detects releases from Argo CD and Flux, which leave no Helm record in the namespace.
+    """
     return any(cluster.find(*key.split("/", 2)) for key in step.renders if key.partition("/")[0] in kinds)

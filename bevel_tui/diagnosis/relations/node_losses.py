@@ -1,4 +1,4 @@
-"""What the ledgers in a snapshot would lose with a Kubernetes node, or with the restart of one of their nodes. Pure."""
+"""Work out how losing a Kubernetes node, or restarting a ledger node, would affect the ledgers in a snapshot."""
 
 from __future__ import annotations
 
@@ -12,14 +12,20 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
 class Restart(NamedTuple):
-    """Sentences about a restart: why the rule for stopping a node refuses it, and what pauses. Both may be empty."""
+    """The impact of restarting a node, as sentences that may be empty.
+
+    `objection` explains why bevel-tui refuses the restart, and `pause` describes the services that it would interrupt.
+    """
 
     objection: str = ""
     pause: str = ""
 
 
 def list_node_losses(snapshot: Snapshot, network: NetworkFacts) -> list[FatalLoss]:
-    """The Kubernetes nodes that the network cannot do without. A cluster's only node is left out, as that is no news."""
+    """Return the Kubernetes nodes that are single points of failure for a network.
+
+    Single-node clusters are omitted, because the risk is obvious there.
+    """
     shape = read_shape(network.document)
     states = [state for state in list_node_states(snapshot, network) if state.state in {"ready", "unseen"}]
     losses = list_fatal_losses(
@@ -45,17 +51,20 @@ def _list_hosts(snapshot: Snapshot, state: NodeState) -> set[Host]:
 def judge_restart(
     snapshot: Snapshot, cluster: str, namespace: str | None, *, pod: str = "", release: str = ""
 ) -> Restart:
-    """Apply the rule for stopping a node to a pod or a release. Empty if it is no working node of a ledger."""
+    """Evaluate whether a pod or release can be restarted safely, using the same rule as for stopping a node.
+
+    The result is empty if it is not a working ledger node.
+    """
     for network in snapshot.networks:
         shape = read_shape(network.document)
         states = list_node_states(snapshot, network)
         for state in states:
-            is_meant = (state.cluster, state.node.namespace) == (cluster, namespace) and (
+            is_target = (state.cluster, state.node.namespace) == (cluster, namespace) and (
                 state.pod == pod if pod else state.node.release == release
             )
-            if shape is None or not is_meant or state.state != "ready" or not stop_rule.is_stoppable(state.node):
+            if shape is None or not is_target or state.state != "ready" or not stop_rule.is_stoppable(state.node):
                 continue
-            counted = {other.node: _count_as(other, states) for other in states}
+            counted = {other.node: _classify_node(other, states) for other in states}
             objection = stop_rule.find_objection(shape.services, state.node, counted)
             if objection:
                 return Restart(objection=f"bevel-tui will not restart {state.node} now: {objection}.")
@@ -66,7 +75,7 @@ def judge_restart(
     return Restart()
 
 
-def _count_as(state: NodeState, states: list[NodeState]) -> stop_rule.State:
+def _classify_node(state: NodeState, states: list[NodeState]) -> stop_rule.State:
     if state.state != "unseen":
         return "working" if state.state == "ready" else "down"
     nodes = [other.node for other in states]

@@ -18,34 +18,36 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-#: label of a StatefulSet's pod with the revision of its template
+#: the label that holds the template revision of a StatefulSet's pod
 REVISION = "controller-revision-hash"
-#: timeouts in seconds until a new pod is ready, and until an old one has ended after its grace period
+#: timeouts in seconds for a new pod to become ready, and for an old one to terminate after its grace period
 STARTING = 180.0
 ENDING = 120.0
 #: seconds for which a pod must have been ready before failed connections to it count
 SETTLED = 30.0
-#: seconds by which an age may be too high, because timestamps have whole seconds and a clock skew of 2 s is ignored
+#: seconds by which an age may be too high, because timestamps are in whole seconds and a clock skew of 2 s is ignored
 _AGE_ERROR = 3.0
 #: codes of checks that fail during a rollout
 ANSWERS = frozenset({"GW-ROUTE", "NET-ANSWER", "NET-CLOSED", "SVC-NOEP", "TLS-SERVED"})
-#: codes of checks that got a certificate
+#: codes of checks that received the wrong certificate
 WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
 
 
 def is_wait(code: str) -> bool:
-    """Whether a code is that of a failed connection, which ends when the other side is ready again."""
+    """Return whether a code stands for a connection failure that clears up once the other side is ready again."""
     return code in {"POD-CONNECT", "POD-RESOLVE"} or any(p.passes and p.problem.code == code for p in log_patterns())
 
 
 def is_ending(snapshot: ClusterSnapshot, pod: Pod) -> bool:
-    """Whether a pod is being deleted and still within its timeout. `deletionTimestamp` is the end of its grace
-    period."""
+    """Return whether a pod is terminating and is not overdue yet.
+
+    The timeout is measured from `deletionTimestamp`, which marks the end of the grace period.
+    """
     return pod.is_being_deleted and age(snapshot, pod.meta.time("deletionTimestamp")) < ENDING
 
 
 def is_starting(snapshot: ClusterSnapshot, pod: Pod) -> bool:
-    """Whether a pod is new and not ready yet. This excludes pods that were ready before."""
+    """Return whether a pod is new and not ready yet, as opposed to an older pod that is no longer ready."""
     if pod.is_ready:
         return False
     scheduled = pod.condition("PodScheduled")
@@ -54,8 +56,10 @@ def is_starting(snapshot: ClusterSnapshot, pod: Pod) -> bool:
 
 
 def is_replaced(snapshot: ClusterSnapshot, pod: Pod) -> bool:
-    """Whether the controller of an ended pod lacks no pod. Kubernetes keeps such leftovers until there are 12,500
-    [kubernetes: --terminated-pod-gc-threshold]."""
+    """Return whether a terminated pod is a leftover that its controller has already replaced.
+
+    Kubernetes keeps such pods until there are 12,500 of them [kubernetes: --terminated-pod-gc-threshold].
+    """
     kind, workload_name = workload_of(snapshot, pod, "Pod")
     workload = Workload(snapshot.find(kind, pod.namespace, workload_name))
     if kind == "Pod" or not workload:
@@ -67,14 +71,18 @@ def is_replaced(snapshot: ClusterSnapshot, pod: Pod) -> bool:
 
 
 def is_newly_ready(snapshot: ClusterSnapshot, pod: Pod, within: float = SETTLED) -> bool:
-    """Whether a pod became ready in the last `within` seconds. Failed connections may be from the time before."""
+    """Return whether a pod became ready in the last `within` seconds, in which case connection failures may predate
+    that.
+    """
     ready = pod.condition("Ready")
     return ready.is_true and age(snapshot, ready.changed_at) < within
 
 
 def is_rolling_out(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
-    """Whether a pod behind a Service is being replaced or is new. If there is no pod at the moment, the StatefulSet's
-    revisions show the rollout."""
+    """Return whether a pod behind a Service is new or being replaced.
+
+    If there are currently no pods, the StatefulSet's revisions are compared instead.
+    """
     selector = (snapshot.find("Service", where, service) or KubeService()).selector
     pods = find_selected(snapshot, "Pod", where, selector)
     if pods:
@@ -86,11 +94,11 @@ def is_rolling_out(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
 
 
 def is_passing(snapshot: Snapshot, finding: Finding) -> bool:
-    """Whether a finding is about a connection to a component that is being replaced, in any cluster."""
+    """Return whether a finding is a transient failure to connect to a component that is being replaced, in any cluster."""
     if finding.code not in ANSWERS and not is_wait(finding.code):
         return False
     services = list(list_blamed_services(snapshot, finding.cluster, finding.blames))
-    if finding.facts.check_code in WRONG_CERTIFICATE:  # a ready server does not get another one by waiting
+    if finding.facts.check_code in WRONG_CERTIFICATE:  # waiting does not change a ready server's certificate
         services = [service for service in services if not _has_only_ready_pods(*service)]
     return any(is_rolling_out(*service) for service in services)
 
@@ -113,18 +121,20 @@ def list_blamed_services(
 
 
 def has_newly_settled_pod(snapshot: ClusterSnapshot, where: str, service: str, *, within: float) -> bool:
-    """Whether a pod behind a Service became ready in the last `within` seconds, and at least `SETTLED` seconds ago."""
+    """Return whether a pod behind a Service became ready between `SETTLED` and `within` seconds ago."""
     pods = find_service_pods(snapshot, snapshot.find("Service", where, service))
     return any(is_newly_ready(snapshot, pod, within + _AGE_ERROR) and not is_newly_ready(snapshot, pod) for pod in pods)
 
 
 def calm_findings(findings: Iterable[Finding]) -> list[Finding]:
-    """Lower the severity of containers that fail only because they wait for a component that is being replaced."""
+    """Downgrade crashes to "info" if the container is only waiting for a component that is being replaced."""
     findings = list(findings)
     waits = {(f.cluster, f.namespace, f.name) for f in findings if f.severity == "info" and is_wait(f.code)}
-    return [
-        f.model_copy(update={"severity": "info"})
-        if f.code in {"POD-CRASH", "POD-INIT"} and (f.cluster, f.namespace, f.name) in waits
-        else f
-        for f in findings
-    ]
+    adjusted = []
+    for finding in findings:
+        is_waiting = (finding.cluster, finding.namespace, finding.name) in waits
+        if is_waiting and finding.code in {"POD-CRASH", "POD-INIT"}:
+            adjusted.append(finding.model_copy(update={"severity": "info"}))
+        else:
+            adjusted.append(finding)
+    return adjusted

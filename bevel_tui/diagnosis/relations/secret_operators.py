@@ -1,4 +1,4 @@
-"""Objects from which operators create Secrets: those of External Secrets, Sealed Secrets and the Vault Secrets Operator."""
+"""Read the resources from which External Secrets, Sealed Secrets and the Vault Secrets Operator create Secrets."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ SECRET_STORES = ("SecretStore", "ClusterSecretStore")
 
 
 def identify_secret(definition: KubeObject) -> str:
-    """The key (``Secret/namespace/name``) of the Secret that an operator creates from a definition."""
+    """Return the key (``Secret/namespace/name``) of the Secret that an operator creates from a definition."""
     target = definition.spec.part("target") or definition.spec.part("destination")
     return object_key("Secret", definition.namespace, target.text("name") or definition.name)
 
 
 def find_store(definition: KubeObject) -> ObjectRef | None:
-    """The store of an ExternalSecret. None for other definitions."""
+    """Return the store that an ExternalSecret reads from, or None for other kinds of definition."""
     store = definition.spec.part("secretStoreRef")
     if not store:
         return None

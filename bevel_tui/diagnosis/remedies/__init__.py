@@ -1,1 +1,1 @@
-"""Remedies that follow from the objects of a cluster, for messages that name only a symptom."""
+"""Use a cluster's objects to derive specific remedies for messages that only describe a symptom."""

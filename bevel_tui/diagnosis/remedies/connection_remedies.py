@@ -1,4 +1,6 @@
-"""What is behind an address to which a program cannot connect: a Service without ready pods, another port, or nothing."""
+"""Derive remedies for failed connections by looking up the address: its Service may be unready, on another port, or
+missing.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +22,7 @@ _ADDRESS = LazyRegex(
     r"(?i)(?<![\w.:/-])(?:[a-z]+://)?(?:[\w.-]*/)?(?P<host>(?:\d{1,3}\.){3}\d{1,3}|[a-z](?:[\w.-]*\w)?)(?::|', ?|"
     r" port:? )(?P<port>\d{2,5})(?![\w.]*\w:|\d|\.\d|->)"
 )
-#: places in source code, digests and times, which look like addresses
+#: source code locations, digests and times, which look like addresses
 NO_HOST = LazyRegex(
     r"(?i)\.(?:go|java|kt|rs|py|js|ts|erl|scala|cc?|cpp)$|^sha\d+$|^(?:line|port|errno|pid|code|status|exit)$"
 )
@@ -34,7 +36,7 @@ _API = LazyRegex(
 
 
 def derive_mesh(complaint: Complaint) -> Remedy | None:
-    """The proxy of a service mesh, which receives the traffic of init containers before it has started."""
+    """Return a remedy if a service mesh redirects an init container's traffic to a proxy that has not started yet."""
     if complaint.pod.phase != "Pending" or not states_failed_connection(complaint.text):
         return None
     for container in complaint.pod.pod_spec.containers:
@@ -47,13 +49,13 @@ def derive_mesh(complaint: Complaint) -> Remedy | None:
 
 
 def derive_api_server(complaint: Complaint) -> Remedy | None:
-    """The way from a node to the API server, which network plugins and other programs need."""
+    """Return a remedy if a pod, such as a network plugin's, cannot connect to the API server."""
     match = _API.search(complaint.text)
     if match is None or not states_failed_connection(complaint.text):
         return None
     if "connection refused" in complaint.text.lower():
         return Remedy(
-            f"The address {match['server']} refuses the connection. Check that the API server is running and has not been restarting, "
+            f"The address {match['server']} refused the connection. Check that the API server is running and has not been restarting, "
             "and that this is its address. If so, check kube-proxy on the pod's node (or the network plugin that replaces it).",
             kubectl(None, "get pods -n kube-system -o wide"),
         )
@@ -71,7 +73,7 @@ def derive_api_server(complaint: Complaint) -> Remedy | None:
 
 
 def derive_target(complaint: Complaint) -> Remedy | None:
-    """The state of the Service or pod behind the address that does not answer."""
+    """Return a remedy for a failed connection, based on the state of the Service or pod behind the address."""
     cluster = complaint.cluster
     if not states_failed_connection(complaint.text) or not cluster.knows("Service"):
         return None
@@ -81,7 +83,7 @@ def derive_target(complaint: Complaint) -> Remedy | None:
         if NO_HOST.search(host):
             continue
         if host == "localhost" or host.startswith("127."):
-            return _describe_neighbour(complaint, port)
+            return _describe_localhost(complaint, port)
         service = find_service(cluster, host, complaint.finding.namespace)
         if service is not None:
             return _describe_service(complaint, service, host, port)
@@ -89,8 +91,8 @@ def derive_target(complaint: Complaint) -> Remedy | None:
     return None
 
 
-def _describe_neighbour(complaint: Complaint, port: int) -> Remedy:
-    """A program of the same pod."""
+def _describe_localhost(complaint: Complaint, port: int) -> Remedy:
+    """Return the remedy for a failed connection to localhost, which may be meant for another container in the pod."""
     if complaint.finding.code == "POD-SANDBOX" or len(complaint.pod.pod_spec.containers) < 2:
         return Remedy(CONNECT_LOCALLY)
     return Remedy(
@@ -106,34 +108,38 @@ def _list_cluster_ips(service: KubeService) -> tuple[str, ...]:
 
 @cache_in_snapshot
 def _index_services(cluster: ClusterSnapshot) -> dict[str, KubeService | None]:
-    """The Services by their IP addresses and those of their pods."""
+    """Index the Services by their own IP addresses and those of their pods."""
     services: dict[str, KubeService | None] = {}
     for service in cluster.of("Service"):
         services |= dict.fromkeys(_list_cluster_ips(service), service)
-    for piece in cluster.of("EndpointSlice"):
-        owner = cluster.find("Service", piece.namespace, piece.labels.get("kubernetes.io/service-name", ""))
-        for endpoint in piece.parts("endpoints"):
+    for endpoint_slice in cluster.of("EndpointSlice"):
+        owner = cluster.find(
+            "Service", endpoint_slice.namespace, endpoint_slice.labels.get("kubernetes.io/service-name", "")
+        )
+        for endpoint in endpoint_slice.parts("endpoints"):
             for address in endpoint.texts("addresses"):
                 services.setdefault(address, owner)
     return services
 
 
 def find_service(cluster: ClusterSnapshot, host: str, place: str | None) -> KubeService | None:
-    """The Service with this DNS name, address or pod."""
+    """Return the Service that a DNS name or IP address belongs to, either directly or through one of its pods."""
     if host[0].isdigit():
         return _index_services(cluster).get(host)
     parts = strip_service_suffix(host).split(".")
     named_service = cluster.find("Service", parts[1] if len(parts) > 1 else place, parts[0])
-    return named_service or cluster.find("Service", parts[-1], parts[-2:][0])  # the name of a pod comes first
+    return named_service or cluster.find(
+        "Service", parts[-1], parts[-2:][0]
+    )  # a pod's DNS name starts with the pod name
 
 
 def _is_external(host: str) -> bool:
-    """Whether a name has a domain outside the cluster, such as that of a gateway."""
+    """Return whether a hostname is in a domain outside the cluster, such as a gateway's."""
     return not host[0].isdigit() and host.count(".") > 2 and "svc" not in host.split(".")
 
 
 def _uses_service_ports(service: KubeService, host: str) -> bool:
-    """Whether an address leads to a Service's ports. Gateways and pods have their own ports."""
+    """Return whether connections to `host` use the Service's ports, rather than those of a gateway or a pod."""
     if host[0].isdigit():
         return host in _list_cluster_ips(service)
     return service.spec.text("clusterIP") != "None" and not _is_external(host)
@@ -145,13 +151,13 @@ def _describe_service(complaint: Complaint, service: KubeService, host: str, por
     ports = [each.number("port") for each in service.ports]
     if ports and port not in ports and _uses_service_ports(service, host):
         return Remedy(
-            f"Service {place}/{service_name} has port {', '.join(map(str, ports))}, not {port}. Correct the port. {complaint.settings.text}",
+            f"Service {place}/{service_name} has port {', '.join(map(str, ports))}, not {port}. Fix the port. {complaint.settings.text}",
             complaint.settings.command,
         )
     if complaint.cluster.knows("EndpointSlice") and not ready_addresses(complaint.cluster, place, service_name):
         return Remedy(
-            f"Service {place}/{service_name} has no ready pod. Repair its pods first. If they are ready, they lack a label of the "
-            "Service's selector. Their logs may show why, if the program sets this label itself.",
+            f"Service {place}/{service_name} has no ready pods, so fix those first. If they are ready, they are missing a label from "
+            "the Service's selector. If the application sets that label itself, its logs may show why.",
             kubectl(place, "get pods,services -o wide --show-labels"),
         )
     if _is_external(host):
@@ -167,7 +173,7 @@ def _describe_service(complaint: Complaint, service: KubeService, host: str, por
 
 
 def _describe_unknown_host(complaint: Complaint, host: str, port: int) -> Remedy | None:
-    """A host that is no Service. Short names are only valid inside the cluster."""
+    """Return the remedy for a host that matches no Service. Short names are assumed to be inside the cluster."""
     is_inside = "svc" in host.split(".")[1:] or host.endswith(".cluster.local") or "." not in host
     parts = strip_service_suffix(host).removesuffix(".cluster.local").split(".")
     place = parts[-1] if len(parts) > 1 else complaint.finding.namespace
@@ -182,6 +188,6 @@ def _describe_unknown_host(complaint: Complaint, host: str, port: int) -> Remedy
             kubectl(place, "get services"),
         )
     return Remedy(
-        f"Check that the address is correct, that the program at {host}:{port} is running and responding, and "
+        f"Check that the address is correct, that the server at {host}:{port} is running and responding, and "
         "that firewalls and network policies allow the pod to connect to it."
     )

@@ -1,4 +1,4 @@
-"""Who provides what the Kubernetes API lacks according to a message: an object, the definition of a kind, or a right."""
+"""Derive remedies for messages about something missing from the Kubernetes API: an object, a CRD or a permission."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.text.shell import quoted
 
-# ---------------------------------------------------------------- rights
+# ---------------------------------------------------------------- permissions
 
 #: apimachinery: api/errors NewForbidden; apiserver: endpoints/handlers/responsewriters/errors.go
 _FORBIDDEN = LazyRegex(
@@ -31,13 +31,13 @@ _VERBS = {"list": "get,list,watch", "watch": "get,list,watch"}
 
 
 def derive_right(complaint: Complaint) -> Remedy | None:
-    """The role and binding that a ServiceAccount lacks."""
+    """Return a remedy that grants a ServiceAccount the role and binding that it is missing."""
     match = _FORBIDDEN.search(complaint.text)
     if match is None or _NO_ROLE.search(complaint.text):
         return None
     if _OTHER_AUTHORIZER.search(complaint.text):
         return Remedy(
-            "The cloud provider forbids this request, so a role does not help. Configure the program to use its own namespace "
+            "The cloud provider forbids this request, so a role will not help. Configure the application to use its own namespace "
             "(cert-manager: global.leaderElection.namespace)."
         )
     place = match["place"]
@@ -54,7 +54,7 @@ def derive_right(complaint: Complaint) -> Remedy | None:
             f"match, {text}",
             kubectl(None, "get apiservices"),
         )
-    # rights are checked before the API is looked up
+    # permissions are checked before the API group is looked up, so the group may not exist
     if "." in match["group"] and not match["group"].endswith(".k8s.io"):
         text = f"First check that the operator or webhook that serves {match['group']} is installed. If so, {text}"
     if complaint.network and complaint.cluster.covers(match["namespace"]):
@@ -62,9 +62,9 @@ def derive_right(complaint: Complaint) -> Remedy | None:
             f"{text} The first release in the namespace creates these objects. Deploy again.",
             complaint.settings.command,
         )
-    check = "If the program was installed with a chart, check that the chart's binding refers to this account."
+    check = "If the application was installed from a chart, check that the chart's binding refers to this account."
     if match["account"] == "default":
-        check = "If the program has a ServiceAccount of its own, set serviceAccountName in its pod template instead."
+        check = "If the application has its own ServiceAccount, set serviceAccountName in its pod template instead."
     return Remedy(f"{text} {check}", _build_grant_command(match, resource))
 
 
@@ -86,7 +86,7 @@ _NO_KIND = LazyRegex(
     r"could not find the requested resource \((?:get|list|post|put|patch|watch) (?P<resource>[\w.]+)\)|"
     r"customresourcedefinitions?(?:\.apiextensions\.k8s\.io)? \\?\"(?P<definition>[\w.-]+)\\?\" not found"
 )
-#: the software that brings the definitions of an API group, by the end of the group's name
+#: the software that installs an API group's CRDs, by the suffix of the group's name
 _SOFTWARE = {
     "getambassador.io": "Emissary-ingress or the Edge Stack",
     "cert-manager.io": "cert-manager",
@@ -103,7 +103,7 @@ _SOFTWARE = {
 }
 
 
-#: API groups of Kubernetes itself, which have no definitions
+#: built-in API groups, which have no CRDs
 _BUILT_IN = frozenset(
     {
         "admissionregistration.k8s.io",
@@ -129,7 +129,7 @@ _BUILT_IN = frozenset(
 
 
 def derive_definition(complaint: Complaint) -> Remedy | None:
-    """The custom resource definition that the cluster lacks, or the version that it does not serve."""
+    """Return a remedy if the cluster is missing a CRD or does not serve the requested version of it."""
     match = _NO_KIND.search(complaint.text)
     if match is None or compile_pattern("<<stored-manifest>>").search(complaint.text):
         return None
@@ -162,12 +162,12 @@ def _advise_on_missing_kind(wanted: str, api: str) -> Remedy:
         other = "disable the option that needs this kind" if "beta" in version else "upgrade the cluster"
         return Remedy(
             f"This Kubernetes version does not serve {wanted} in {api or group}. "
-            f"Use a chart or program that supports the cluster's version, or {other}.",
+            f"Use a chart or application that supports the cluster's version, or {other}.",
             kubectl(None, f"api-resources --api-group={group}"),
         )
     if api and "." not in group:  # the group of a custom resource definition always contains a dot
         return Remedy(
-            f"{api} is not a valid apiVersion for {wanted}. Correct it to the one that kubectl api-resources shows.",
+            f"{api} is not a valid apiVersion for {wanted}. Change it to the one that kubectl api-resources shows.",
             kubectl(None, "api-resources"),
         )
     software = next((title for end, title in _SOFTWARE.items() if group.endswith(end)), "")
@@ -181,27 +181,27 @@ def _advise_on_missing_kind(wanted: str, api: str) -> Remedy:
 
 # ---------------------------------------------------------------- objects
 
-#: objects that the API server or a program does not find, with their kind: `secrets "x" not found`, `RuntimeClass "x" not found`,
-#: `no PriorityClass with name x was found`, `service 'org/x' does not exist`
+#: messages about a missing object that include its kind: `secrets "x" not found`, `RuntimeClass "x" not found`, `no
+#: PriorityClass with name x was found`, `service 'org/x' does not exist`
 _MISSING = LazyRegex(
     r"\b(?P<kind>[A-Za-z]+)(?:\.[a-z][\w-]*)*:? \\?[\"'`](?P<name>[\w./:@-]+)\\?[\"'`] (?:(?:is|was) )?(?:not found|does not exist(?! in \[)|doesn't exist)"
     r"|\bno (?P<other_kind>\w+)(?: resource)? with name \\?[\"'`]?(?P<other_name>[\w./-]+?)\\?[\"'`]? (?:was )?(?:found|exists)"
 )
-#: kinds whose names are similar, and how they are referred to
+#: two easily confused kinds, each with the annotation that refers to it
 _ISSUERS = {"Issuer": "cert-manager.io/issuer", "ClusterIssuer": "cert-manager.io/cluster-issuer"}
-#: who creates the objects of a kind. {place} refers to the setting that names the object
+#: how to get a missing object of each kind; {workload} is the object that refers to it
 _CREATORS: Mapping[str, str] = {
-    "RuntimeClass": "Compare {name} with the names of the cluster's RuntimeClasses. If none fits, install the runtime (such as Kata Containers or gVisor), or "
-    "remove runtimeClassName from {workload} so that its pods use the default runtime.",
+    "RuntimeClass": "Compare {name} with the names of the cluster's RuntimeClasses. If none matches, install the runtime (such as Kata Containers or "
+    "gVisor), or remove runtimeClassName from {workload} so that its pods use the default runtime.",
     "PriorityClass": "Create PriorityClass {name}, or remove priorityClassName from {workload}.",
     "StorageClass": "Set clusters[].storage in the preset to a class that exists, or install the storage driver that provides "
     "StorageClass {name}.",
     "IngressClass": "IngressClass {name} is installed together with its gateway. Install the gateway, or specify a class that exists.",
     "ServiceAccount": "The first release in the namespace creates ServiceAccount {name}. Reinstall that release.",
     "Namespace": "Create namespace {name}, or correct the setting that refers to it.",
-    "Service": "Create Service {name} by installing the program that provides it, or correct the setting in {workload} that refers to it.",
+    "Service": "Create Service {name} by installing the application that provides it, or correct the setting in {workload} that refers to it.",
     "Middleware": "Create Middleware {name}, or correct the route annotation that refers to it.",
-    "ClusterRole": "A binding grants ClusterRole {name}, which is missing. Reinstall the program's chart or manifest.",
+    "ClusterRole": "A binding grants ClusterRole {name}, which is missing. Reinstall the application's chart or manifest.",
     "Secret": "Secret {name} does not exist. If it existed before, restore it from a backup (bevel-tui restore). Otherwise, install the component that "
     "creates it, or correct the setting that refers to it.",
     "ConfigMap": "ConfigMap {name} does not exist. Install the release that creates it, or correct the setting that refers to it.",
@@ -220,16 +220,18 @@ _CLUSTER_WIDE = frozenset(
         "VolumeSnapshotClass",
     }
 )
-#: objects without an entry above
-_ANY = "{kind} {name} does not exist. Install the component that creates it, or correct the setting that refers to it."
+#: the fallback for all other kinds
+_DEFAULT_ADVICE = (
+    "{kind} {name} does not exist. Install the component that creates it, or correct the setting that refers to it."
+)
 _KINDS = {kind.lower(): kind for kind in (*_CREATORS, *_ISSUERS)}
 
 
 def derive_object(complaint: Complaint) -> Remedy | None:
-    """Who creates the object that a message calls missing."""
+    """Return a remedy that explains how to create the object that a message reports as missing."""
     for match in _MISSING.finditer(complaint.text):
         if states_failed_connection(complaint.text[match.end() :]):
-            continue  # nobody could look for the object
+            continue  # the lookup itself failed, so the object may exist
         kind = _read_kind(match)
         if kind:
             return _advise_on_missing_object(complaint, kind, match["name"] or match["other_name"])
@@ -247,7 +249,7 @@ def _read_kind(match: re.Match[str]) -> str | None:
 
 def _advise_on_missing_object(complaint: Complaint, kind: str, name: str) -> Remedy:
     if kind in _ISSUERS:
-        return _derive_issuer(complaint, kind, name)
+        return _advise_on_missing_issuer(complaint, kind, name)
     if (kind, name) == ("ServiceAccount", "default"):
         return Remedy(
             "kube-controller-manager creates ServiceAccount default in every namespace. If the namespace is new, wait a moment. "
@@ -260,7 +262,7 @@ def _advise_on_missing_object(complaint: Complaint, kind: str, name: str) -> Rem
             "If it was deleted, restore it from a backup.",
             kubectl(None, f"get secrets -A --field-selector {quoted(f'metadata.name={name}')}"),
         )
-    text = _CREATORS.get(kind, _ANY).format(kind=kind, name=name, workload=" ".join(complaint.workload))
+    text = _CREATORS.get(kind, _DEFAULT_ADVICE).format(kind=kind, name=name, workload=" ".join(complaint.workload))
     similar = get_close_matches(name.rpartition("/")[2], _list_names(complaint, kind), n=1)
     if similar:
         text += f" The cluster has {kind} {similar[0]}."
@@ -268,13 +270,16 @@ def _advise_on_missing_object(complaint: Complaint, kind: str, name: str) -> Rem
     return Remedy(text, kubectl(place, f"get {kind.lower()}"))
 
 
-def _derive_issuer(complaint: Complaint, kind: str, issuer: str) -> Remedy:
-    """An Issuer is only valid in its own namespace. Many names belong to a ClusterIssuer instead."""
+def _advise_on_missing_issuer(complaint: Complaint, kind: str, issuer: str) -> Remedy:
+    """Return the remedy for a missing Issuer or ClusterIssuer.
+
+    The two kinds are often confused, and an Issuer only works in its own namespace.
+    """
     place = complaint.finding.namespace
     other = next(each for each in _ISSUERS if each != kind)
     if issuer in _list_names(complaint, other):
         return Remedy(
-            f"{other} {issuer} exists, but the certificate refers to {'an' if kind == 'Issuer' else 'a'} {kind} with this name. Refer to it as "
+            f"{other} {issuer} exists, but the certificate refers to {'an' if kind == 'Issuer' else 'a'} {kind} with this name. Change the kind to "
             f"{other} (annotation {_ISSUERS[other]} on the route, or issuerRef.kind).",
             kubectl(place, "get ingress,certificates -o yaml"),
         )
@@ -286,7 +291,7 @@ def _derive_issuer(complaint: Complaint, kind: str, issuer: str) -> Remedy:
 
 
 def _list_names(complaint: Complaint, kind: str) -> list[str]:
-    """The names of a kind that the finding's namespace can use."""
+    """Return the names of the objects of a kind that are usable from the finding's namespace."""
     return [obj.name for obj in complaint.cluster.of(kind) if obj.namespace in {None, complaint.finding.namespace}]
 
 
@@ -305,7 +310,7 @@ _ABOVE_LIMIT = LazyRegex(r"must be less than or equal to \S+ limit")
 
 
 def derive_field(complaint: Complaint) -> Remedy | None:
-    """The field that the API server does not accept, and where it is set."""
+    """Return a remedy that identifies the field that the API server rejected, and where it is set."""
     match = _FIELD.search(complaint.text)
     if match is None:
         return None
@@ -334,7 +339,7 @@ def derive_field(complaint: Complaint) -> Remedy | None:
     webhooks = _list_pod_mutators(complaint)
     if webhooks:
         origin += f" If the template is valid, a mutating webhook has changed the pod: check {', '.join(webhooks[:3])}."
-    elif match["error"] == "Duplicate value" and 'Pod "' in complaint.text:  # the API server has accepted the template
+    elif match["error"] == "Duplicate value" and 'Pod "' in complaint.text:  # the API server accepted the template
         origin += " If the template has this entry only once, a mutating webhook adds the second. Rename the one in the template."
     return Remedy(f"{verb} field {match['field']} in {workload}.{origin}", settings.command)
 
@@ -348,24 +353,24 @@ def _list_pod_mutators(complaint: Complaint) -> list[str]:
     return names
 
 
-#: client-go: a program asks for a version of a kind that this Kubernetes does not serve
+#: client-go: a program requests an API version that the cluster does not serve
 _OLD_API = LazyRegex(
     r"(?:list|watch|get)(?:ing)? (?:\*?v\d\w*\.)?(?P<kind>[A-Z]\w+)\b[^(]{0,40}could not find the requested resource(?! \()"
 )
 
 
 def derive_api_version(complaint: Complaint) -> Remedy | None:
-    """The program that asks for an API version which the cluster does not have."""
+    """Return a remedy if a program requests an API version that the cluster does not serve."""
     match = _OLD_API.search(complaint.text)
     if match is None:
         return None
     return Remedy(
-        f"The program requests {match['kind']} in an API version that this cluster does not serve. Use a version of the program that "
-        "supports the cluster's version.",
+        f"The application uses an API version of {match['kind']} that this cluster does not serve. Switch to a version of the "
+        "application that supports this cluster.",
         kubectl(None, "version"),
     )
 
 
 def derive_limit_range(complaint: Complaint) -> Remedy | None:
-    """A LimitRange with defaults, for containers that lack the resources that a quota requires."""
+    """Suggest a LimitRange with defaults if containers do not specify the resources that a quota requires."""
     return advise_limit_range(complaint.text, complaint.finding.namespace)

@@ -1,4 +1,4 @@
-"""Who provides a file that a program cannot find or access: the volume that is mounted at its path."""
+"""Derive remedies for a missing or inaccessible file from the volume that is mounted at its path."""
 
 from __future__ import annotations
 
@@ -11,23 +11,23 @@ from bevel_tui.records.text.shell import quoted
 
 #: a path with at least two parts
 _PATH = LazyRegex(r"(?<![\w./:-])(?P<path>/[\w@.-]+(?:/[\w@.*-]+)+)")
-#: messages about files that are missing, empty or folders
+#: messages about a file that is missing, empty or actually a directory
 _ABSENT = LazyRegex(
     r"(?i)no such file|not found|does(?:n't| not) exist|is a directory|not a directory|cannot (?:find|read|open|load)|could not (?:find|read|open|load)|"
     r"(?:unable|failed) to (?:find|read|open|load)|missing|FileNotFound|NoSuchFile"
 )
 _DENIED = LazyRegex(r"(?i:permission denied|AccessDeniedException)")
-#: reasons for which a program cannot load a file that exists
+#: reasons why a program cannot load a file that does exist
 _PRESENT = LazyRegex(
     rf"(?i)^(?!.*no such file).*(?:{_DENIED.pattern}|read-only|command not found|\b(?:pars(?:e|ing)|syntax|unmarshal|invalid|missing field)\b|"
     r"input/output error|temporarily unavailable|stale (?:NFS )?file handle|not permitted|cannot allocate|corrupt|password|decrypt|decod(?:e|ing))"
 )
-#: folders of the kernel, which no volume provides
+#: kernel file systems, which no volume provides
 _KERNEL = ("/proc/", "/sys/", "/dev/")
 
 
 def derive_file(complaint: Complaint) -> Remedy | None:
-    """The ConfigMap, Secret, claim or init container that provides a missing file."""
+    """Return a remedy that points to the ConfigMap, Secret, claim or init container that should provide a missing file."""
     if not _ABSENT.search(complaint.text) or _PRESENT.search(complaint.text):
         return None
     path, mount, volume = _find_volume(complaint)
@@ -35,7 +35,7 @@ def derive_file(complaint: Complaint) -> Remedy | None:
 
 
 def derive_file_access(complaint: Complaint) -> Remedy | None:
-    """The owner of a file on the node, or the mode of a file from a Secret or ConfigMap."""
+    """Return a remedy for a permission error on a file from a hostPath, Secret or ConfigMap volume."""
     if not _DENIED.search(complaint.text):
         return None
     path, _, volume = _find_volume(complaint)
@@ -53,23 +53,29 @@ def derive_file_access(complaint: Complaint) -> Remedy | None:
 
 
 def derive_full_volume(complaint: Complaint) -> Remedy | None:
-    """The place that is full, if the message has a path that is not on a claim."""
+    """Return a remedy for a full disk if the path in the message is not on a PersistentVolumeClaim."""
     path_match = _PATH.search(complaint.text)
     if path_match is None or path_match["path"].startswith(_KERNEL) or not any(_list_mounts(complaint.pod)):
         return None
     path, mount, volume = _find_volume(complaint)
     if "persistentVolumeClaim" in volume:
         return None
-    place = f"volume {mount['name']}, which is no claim" if path else "the node's disk, not on a volume"
+    if path:
+        location = f"{path} is on volume {mount['name']}, which is not backed by a claim."
+    else:
+        location = f"{path_match['path']} is on the node's disk, not on a volume."
     return Remedy(
-        f"{path or path_match['path']} is on {place}. Configure the program to store its data on a claim, or mount one at this path. "
-        "For temporary files, free up space there.",
+        f"{location} Configure the application to store its data on a claim, or mount one at this path. "
+        "If the files are temporary, free up space there.",
         complaint.settings.command,
     )
 
 
 def _find_volume(complaint: Complaint) -> tuple[str, JsonView, JsonView]:
-    """The first mounted path in a message, with its mount and its volume. All are empty if there is none."""
+    """Return the first mounted path in a message, along with its mount and volume.
+
+    All three are empty if there is none.
+    """
     volumes = {volume.text("name"): volume for volume in complaint.pod.pod_spec.volumes}
     for match in _PATH.finditer(complaint.text):
         path = match["path"].rstrip(".")
@@ -80,7 +86,7 @@ def _find_volume(complaint: Complaint) -> tuple[str, JsonView, JsonView]:
 
 
 def _list_mounts(pod: Pod) -> list[JsonView]:
-    """The mounts of a pod's containers, the deepest first."""
+    """Return the volume mounts of a pod's containers, longest path first."""
     containers = (*pod.pod_spec.containers, *pod.pod_spec.init_containers)
     mounts = [mount for container in containers for mount in container.mounts]
     return sorted(mounts, key=lambda mount: -len(mount.text("mountPath")))
@@ -106,7 +112,7 @@ def _describe_source(complaint: Complaint, path: str, mount: JsonView, volume: J
         node = complaint.pod.pod_spec.node_name
         return Remedy(
             f"{path} is a file on node {node}. Check that the volume's hostPath ({volume.text('hostPath', 'path')}) is correct for this node. "
-            "If so, install or start the program that provides this file on the node, or use another node."
+            "If so, install or start the software that provides this file on the node, or use a different node."
         )
     return Remedy(
         f"If an earlier container in the pod writes {path}, read the logs of the pod's init containers. Otherwise, compare the path "
@@ -120,6 +126,6 @@ def _describe_mounted_key(complaint: Complaint, path: str, kind: str, name: str,
     command = kubectl(complaint.pod.namespace, f"describe {kind.lower()} {quoted(name)}")
     if is_missing(complaint.cluster, kind, complaint.pod.namespace, name):
         return Remedy(f"{origin}, which does not exist. Deploy the release that creates it.", command)
-    check = f"it must have the key {key}" if key else "check its keys"
+    check = f"{origin}, which must have the key {key}." if key else f"{origin}, so check its keys."
     repair = complaint.settings.text if kind == "ConfigMap" else "If the key existed before, restore it from a backup."
-    return Remedy(f"{origin}: {check}. {repair}", command)
+    return Remedy(f"{check} {repair}", command)

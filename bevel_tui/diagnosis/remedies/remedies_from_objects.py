@@ -1,7 +1,7 @@
-"""Derive remedies from a message and the cluster's objects: who provides what is missing, and where a setting comes from.
+"""Replace generic remedies with specific ones, derived from the message and the cluster's objects.
 
-The rules propose what helps against a kind of error. Often the cluster tells more: the message names an object, a right, a file, an
-option or an address, and the snapshot knows who creates, grants, mounts, sets or serves it. Such a remedy replaces the general one.
+The rules only suggest what usually helps with a kind of error. Often more is known: the message mentions an object, a
+permission, a file, an option or an address, and the snapshot shows what creates, grants, mounts, sets or serves it.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from bevel_tui.diagnosis.remedies.missing_file_remedies import derive_file, deri
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: codes of connections that a component refuses
+#: codes for connections that a component refused
 _CONNECTIONS = frozenset({"FAB-ORDERER", "POD-CONNECT"})
 
 
@@ -35,16 +35,16 @@ def _has_general_remedy(finding: Finding) -> bool:
 
 
 def _derive_unreachable(complaint: Complaint) -> Remedy | None:
-    """Only replace advice that does not know the other side."""
+    """Derive a remedy from the target of a failed connection, but only if the current remedy is generic."""
     is_general = complaint.finding.code in _CONNECTIONS or _has_general_remedy(complaint.finding)
     return derive_target(complaint) if is_general else None
 
 
 Derivation = Callable[[Complaint], Remedy | None]
 
-#: codes of findings that quote a message of a program
+#: codes of findings that quote a container's log
 _LOGS = frozenset({"JOB-BACKOFF", "POD-CRASH", "POD-INIT", "POD-LOG", "POD-STALLED"})
-#: codes of findings that quote a message of Kubernetes or of a controller; their evidence has the whole message
+#: codes of findings that quote Kubernetes or a controller; their evidence contains the full message
 _MESSAGES = frozenset(
     {
         "CONDITION",
@@ -60,7 +60,7 @@ _MESSAGES = frozenset(
         "WL-CREATE",
     }
 )
-#: the first remedy counts, so exact messages are first
+#: the first remedy wins, so the most specific derivations come first
 _DERIVATIONS: tuple[tuple[frozenset[str], Derivation], ...] = (
     (_LOGS | _MESSAGES, derive_right),
     (_LOGS | _MESSAGES | {"FLUX-NOTREADY"}, derive_definition),
@@ -82,10 +82,10 @@ _WEBHOOK = "calling webhook"
 
 
 def derive_remedies(cluster: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
-    """Replace general remedies by those that follow from the cluster's objects."""
+    """Yield the findings, replacing generic remedies with specific ones derived from the cluster's objects."""
     for finding in findings:
-        is_open = finding.code in _CODES and not has_advice(get_advice(finding), KEEP_IDENTITY)
-        remedy = _derive_remedy(cluster, finding) if is_open else None
+        can_be_refined = finding.code in _CODES and not has_advice(get_advice(finding), KEEP_IDENTITY)
+        remedy = _derive_remedy(cluster, finding) if can_be_refined else None
         if remedy is not None:
             repairs = find_effect(finding.command) != "reads" and find_effect(remedy.command) == "reads"
             command = finding.command if repairs else remedy.command or finding.command
@@ -99,9 +99,9 @@ def derive_remedies(cluster: ClusterSnapshot, findings: Iterable[Finding]) -> It
 def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
     text = finding.facts.quotation if finding.code in _LOGS else " ".join((*finding.evidence, finding.facts.quotation))
     if _WEBHOOK in text:
-        return None  # the message is about the webhook, and its own finding knows more
+        return None  # the message is about the webhook, whose own finding has more detail
     if finding.code == "WL-CREATE" and not cluster.covers(finding.namespace):
-        return None  # no release of a network provides what the cluster's own programs lack
+        return None  # a network's releases do not provide what cluster add-ons are missing
     complaint = Complaint(cluster, finding, text, find_reporting_pod(cluster, finding))
     for codes, derive in _DERIVATIONS:
         if finding.code in codes and (remedy := derive(complaint)):
@@ -110,13 +110,13 @@ def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
 
 
 def _add_origin_of_values(cluster: ClusterSnapshot, finding: Finding) -> Finding:
-    """Name the preset's fields for the pods of a network. A command that changes something is kept."""
+    """Extend a remedy with the preset fields that configure a network's pods. An existing repair command is kept."""
     complaint = Complaint(cluster, finding, finding.facts.quotation, find_reporting_pod(cluster, finding))
     if not complaint.network:
         return finding
     command = finding.command if find_effect(finding.command) != "reads" else complaint.settings.command
     fields = (
-        " These settings come from `pods` in the preset: `images`, `resources`, or as the last resort `roles.ROLE.values`. "
+        " These settings come from `pods` in the preset: `images`, `resources`, or as a last resort `roles.ROLE.values`. "
         "Change them there, then deploy again."
     )
     return replace_remedy(finding, get_advice(finding) + fields, command)

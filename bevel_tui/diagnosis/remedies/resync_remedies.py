@@ -1,4 +1,7 @@
-"""The remedy for a ledger node with a corrupt database. It may only discard its data if another node has the ledger."""
+"""Build the remedy for a ledger node with a corrupt database.
+
+Discarding the node's data is only suggested if another node has a copy of the ledger.
+"""
 
 from __future__ import annotations
 
@@ -11,14 +14,14 @@ from bevel_tui.records.snapshot import NetworkFacts
 from bevel_tui.records.text.shell import in_context
 
 _KEEP_VOLUME = (
-    "Do not delete the volume, because bevel-tui has found no other node from which this one could safely sync the ledger. "
+    "Do not delete the volume, because bevel-tui found no other node from which this one could safely sync the ledger. "
     "Take a snapshot of the volume, then restore a backup that contains it."
 )
 _PRIVATE_DATA = "Private data that no other peer stores will be lost."
 
 
 def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: PathPod, state: NodeState) -> str:
-    """The steps to sync the node again, one on each line, or else a warning to keep its volume."""
+    """Return the steps to resync a node, one per line, or a warning to keep its volume if resyncing is not safe."""
     claims = list_claim_names(path_pod.pod)
     source = _find_source(network, health, state)
     if source is None or not claims:
@@ -28,7 +31,7 @@ def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: Path
         kubectl(namespace, f"delete pvc {' '.join(claims)} --wait=false"),
         kubectl(namespace, f"delete pod {path_pod.pod.name}"),
     ]
-    introduction = f"Sync the ledger again from {source.node}. The node keeps its keys, which are not on its volumes."
+    introduction = f"Resync the ledger from {source.node}. The node keeps its keys, which are not on its volumes."
     if any(health.channels):  # a node without data has not joined its channels
         steps.append(bevel_tui_command(network.name))
     if state.node.role == "peer":
@@ -38,7 +41,10 @@ def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: Path
 
 
 def _find_source(network: NetworkFacts, health: Health, state: NodeState) -> NodeState | None:
-    """A working node that has all channels of this one. A voter needs the other voters too, or it could start a second ledger."""
+    """Return a working node that has all of this node's channels and can be synced from, or None.
+
+    A voter also needs the other voters to be working, or it could start a second ledger.
+    """
     shape = read_shape(network.document)
     if shape is None or shape.metrics is None:
         return None
