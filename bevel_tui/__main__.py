@@ -1,4 +1,4 @@
-"""Run ``python -m bevel_tui``, the same program as the console script."""
+"""Entry point for ``python -m bevel_tui``, which is equivalent to the console script."""
 
 from bevel_tui.launch import main
 

@@ -1,7 +1,7 @@
-"""Saves the traceback of an unexpected exception, and words the message that tells the user where it is.
+"""Save the traceback of an unexpected exception, and build a message that tells the user where to find it.
 
-Any code that catches `Exception` in order to carry on calls `report_bug`, and shows the result. The file has no local variables,
-because they may hold keys.
+Any code that catches `Exception` in order to continue calls `report_bug` and shows the result. The traceback omits
+local variables because they may contain keys.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ if TYPE_CHECKING:
 
 log = logging.getLogger(__name__)
 
-#: characters of an exception's message that are shown; the file has all of it
+#: How many characters of an exception's message to show. The file has the full message.
 _MAX_MESSAGE = 300
 
 
 class BugReport(NamedTuple):
-    """What to show the user. `remedy` names the file with the traceback."""
+    """An internal error as shown to the user. `remedy` includes the path of the traceback file."""
 
     message: str
     remedy: str
@@ -36,7 +36,7 @@ class BugReport(NamedTuple):
         return f"{self.message}\n{self.remedy}"
 
 
-#: bugs in background tasks, which have no view to show them in
+#: Bugs in background tasks, which have no view to display them.
 _background_bugs: set[BugReport] = set()
 
 
@@ -59,7 +59,10 @@ def report_bug(error: BaseException) -> BugReport:
 
 
 def _save_traceback(error: BaseException, text: str) -> Path:
-    """The file is named after the place of the bug, so a bug that recurs in a dashboard doesn't fill the disk."""
+    """Write the traceback to a file and return its path.
+
+    The name is derived from where the error occurred, so a recurring bug in a dashboard doesn't fill the disk.
+    """
     import platform
 
     from bevel_tui.records.text.text_files import replace_file
@@ -74,7 +77,7 @@ def _save_traceback(error: BaseException, text: str) -> Path:
 
 
 def report_task_failure(task: asyncio.Future[Any]) -> None:
-    """Done callback for a background task that handles its expected errors, and whose result nobody reads."""
+    """Record a task's unexpected exception. Use as the done callback of a background task that is never awaited."""
     error = None if task.cancelled() else task.exception()
     if error is not None:
         _background_bugs.add(report_bug(error))
@@ -82,7 +85,7 @@ def report_task_failure(task: asyncio.Future[Any]) -> None:
 
 @contextlib.contextmanager
 def show_background_bugs() -> Iterator[None]:
-    """Print the bugs of background tasks and callbacks when the block ends, by which time any screen has closed."""
+    """Collect bugs from background tasks and callbacks, and print them on exit, after any screen has closed."""
     asyncio_log = logging.getLogger("asyncio")
     asyncio_log.addFilter(_divert_exception)
     try:
@@ -94,7 +97,7 @@ def show_background_bugs() -> Iterator[None]:
 
 
 def _divert_exception(record: logging.LogRecord) -> bool:
-    """Take over the exceptions that asyncio would print unmasked, or that would get lost behind a screen."""
+    """Intercept exceptions that asyncio would log unmasked, or that a full-screen app would hide."""
     error = record.exc_info[1] if record.exc_info else None
     if error is not None:
         _background_bugs.add(report_bug(error))

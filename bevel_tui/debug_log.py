@@ -1,7 +1,7 @@
-"""`--debug`: shows the records of the `bevel_tui` loggers on stderr, or writes them to a file while a screen is open.
+"""Implement `--debug`, which sends the `bevel_tui` loggers to stderr, or to a file while the TUI is open.
 
-Modules log what they did and how long it took, never headers, bodies or Helm values. Masking is only the second line of defence.
-The loggers of libraries stay off, because some of them do log headers.
+Modules log what they did and how long it took, but never headers, bodies or Helm values, so masking is only a second
+line of defense. Third-party loggers stay off, because some of them do log headers.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ _LOGGER = logging.getLogger("bevel_tui")
 
 @dataclass(slots=True)
 class TimedAction:
-    """Lets the block of `log_duration` state its result."""
+    """Yielded by `log_duration`, so that the block can set the result to log."""
 
     result: str = "ok"
 
 
 @contextlib.contextmanager
 def log_duration(log: logging.Logger, action: str) -> Iterator[TimedAction]:
-    """Log an action with its result and duration. Of an exception, only the type is logged."""
+    """Log an action with its result and duration. If the block raises, only the exception's type is logged."""
     entry = TimedAction()
     started = time.monotonic()
     try:
@@ -45,7 +45,7 @@ class _MaskingHandler(logging.Handler):
     def __init__(self) -> None:
         super().__init__()
         self.setFormatter(logging.Formatter("%(asctime)s.%(msecs)03d %(message)s", "%H:%M:%S"))
-        #: None: the current stderr, which a progress display may have replaced
+        #: None means the current stderr, which a progress display may have replaced.
         self.file: TextIO | None = None
 
     def emit(self, record: logging.LogRecord) -> None:
@@ -60,7 +60,7 @@ _HANDLER = _MaskingHandler()
 
 @contextlib.contextmanager
 def enable_debug_log() -> Iterator[None]:
-    """Log during the block. Does nothing if the log is already on."""
+    """Enable debug logging for the duration of the block, unless it is already enabled."""
     if _HANDLER in _LOGGER.handlers:
         yield
         return
@@ -72,14 +72,14 @@ def enable_debug_log() -> Iterator[None]:
     try:
         yield
     finally:
-        _LOGGER.debug("Command ended after %.2f s", time.monotonic() - started)
+        _LOGGER.debug("Command finished in %.2f s", time.monotonic() - started)
         _LOGGER.removeHandler(_HANDLER)
         _LOGGER.setLevel(previous_level)
 
 
 @contextlib.contextmanager
 def redirect_debug_log() -> Iterator[None]:
-    """If the log is on, write it to a private file during the block, and print the file's path first."""
+    """If debug logging is enabled, redirect it to a private file during the block, after printing the file's path."""
     if _HANDLER not in _LOGGER.handlers:
         yield
         return
@@ -92,7 +92,7 @@ def redirect_debug_log() -> Iterator[None]:
     except OSError as error:
         file = open(os.devnull, "w", encoding="utf-8", errors="replace")  # noqa: SIM115, PTH123 - closed below
         notice = f"warning: The debug log cannot be written to {path}: {error.strerror}.\n"
-    sys.stderr.write(notice)  # it is visible again when the screen closes
+    sys.stderr.write(notice)  # the user sees this when the TUI closes
     _HANDLER.file = file
     try:
         yield

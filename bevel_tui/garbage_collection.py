@@ -1,7 +1,7 @@
-"""Fewer runs of Python's cycle collector.
+"""Make Python's cyclic garbage collector run less often.
 
-Modules, plans and the objects of clusters are many small objects that stay in use. By default, Python searches them for
-cycles after every 700 new ones and again at its exit. Each costs about a tenth of a process's time.
+Modules, plans and cluster data consist of many small, long-lived objects. By default, Python scans them for cycles
+after every 700 allocations and again at exit, and each of the two costs about a tenth of the process's run time.
 """
 
 from __future__ import annotations
@@ -11,13 +11,13 @@ import contextlib
 import gc
 from collections.abc import Iterator
 
-#: new objects before the first search, which are about those of a command's imports, and before each later search
+#: Allocations before the first collection (roughly what a command's imports need), and between later ones.
 _FIRST_THRESHOLD = 500_000
 _THRESHOLD = 50_000
 
 
 def reduce_garbage_collection() -> None:
-    """Collect less often in this process. Only an entry point calls this, before its imports."""
+    """Raise the collection thresholds for this process. Call this only from an entry point, before its imports."""
     gc.set_threshold(_FIRST_THRESHOLD, 20, 20)
     gc.callbacks.append(_lower_threshold)
     atexit.register(gc.freeze)
@@ -30,7 +30,7 @@ def _lower_threshold(*_: object) -> None:
 
 @contextlib.contextmanager
 def pause_garbage_collection() -> Iterator[None]:
-    """Pause the search for unused objects. A large plan has millions of objects, and all of them are used."""
+    """Disable garbage collection during the block. A large plan has millions of objects, none of which are garbage."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:
@@ -42,9 +42,9 @@ def pause_garbage_collection() -> Iterator[None]:
 
 @contextlib.contextmanager
 def exempt_from_garbage_collection() -> Iterator[None]:
-    """Never search the objects that exist at the end of the block for cycles.
+    """Exclude all objects that exist at the end of the block from future garbage collections.
 
-    Textual's modules stay in use until the program ends. One search among them delays the first frame by about 15 ms.
+    Textual's modules stay in use until the process exits, and scanning them once delays the first frame by about 15 ms.
     """
     with pause_garbage_collection():
         yield

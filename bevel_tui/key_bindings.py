@@ -1,7 +1,7 @@
-"""Names of key bindings and keys for keymaps, available without loading a screen.
+"""Define the key binding IDs and default keys, so that keymaps can be validated without loading a screen.
 
-A letter has one meaning on all screens; only dialogs have letters of their own. Tests check that, and compare `DEFAULTS` with the
-bindings of all screens.
+Each letter has the same meaning on every screen, and only dialogs define their own. Tests enforce this, and check
+`DEFAULTS` against the bindings of all screens.
 """
 
 from __future__ import annotations
@@ -9,9 +9,9 @@ from __future__ import annotations
 import unicodedata
 from collections.abc import Mapping
 
-#: stands for the key of an action that has none. No terminal sends it
+#: Placeholder for an action without a key. No terminal sends it.
 NO_KEY = "unbound"
-#: bindings that still have the keys of version 0.4
+#: Bindings whose keys are unchanged since version 0.4.
 _RELEASED: dict[str, str] = {
     "back": "escape", "filter": "slash", "go": "colon", "help": "question_mark,f1",
     "jump": "ctrl+o", "palette": "ctrl+p", "quit": "ctrl+q",
@@ -59,7 +59,7 @@ _RELEASED: dict[str, str] = {
     "wizard.deploy": "ctrl+n", "wizard.more": "ctrl+e", "wizard.next": "ctrl+n", "wizard.review": "ctrl+r",
     "wizard.save": "ctrl+s",
 }  # fmt: skip
-#: later bindings, and those whose keys have changed. A keymap may have given their keys to other actions already, so these defaults give way
+#: Bindings added or changed since 0.4. A user's keymap may already use these keys, in which case the keymap wins.
 _ADDED: dict[str, str] = {
     "down": "j", "up": "k", "leave": "q", "start.open": "enter",
     "hosts.down": "down", "hosts.first": "home", "hosts.last": "end", "hosts.left": "left", "hosts.open": "enter",
@@ -74,12 +74,12 @@ _ADDED: dict[str, str] = {
     "organizations.add": "plus,insert", "organizations.remove": "minus,delete",
     "reach.again": "r", "reach.all": "v", "reach.problems": "u", "review.editor": "E", "run.practise": "X",
 }  # fmt: skip
-#: rare actions. They are in a menu or the command palette, and a keymap can give them a key
+#: Rarely used actions. They are available from a menu or the command palette, and a keymap can bind them.
 _UNBOUND = (
     "dashboard.adopt", "dashboard.matrix", "dashboard.prompt", "dashboard.shell",
     "network.add", "network.back-up", "network.close", "network.destroy", "network.edit", "network.renew", "network.restore",
 )  # fmt: skip
-#: ids of the screens' key bindings, with their default keys
+#: The IDs of all key bindings, with their default keys.
 DEFAULTS: dict[str, str] = _RELEASED | _ADDED | dict.fromkeys(_UNBOUND, NO_KEY)
 ACTIONS: tuple[str, ...] = tuple(DEFAULTS)
 
@@ -89,9 +89,9 @@ _KEYS = {
     "escape", "space", *(f"f{n}" for n in range(1, 25)),
 }  # fmt: skip
 
-#: Groups of bindings that are active at the same time, by the first word of their ids. The empty word stands for the
-#: bindings of every screen. A dialog or a focused field receives keys before the screen, so its bindings are compared
-#: only with each other.
+#: Groups of bindings that are active at the same time, identified by ID prefix. The empty prefix means the global
+#: bindings. A dialog or focused field receives keys before the screen does, so its bindings are only compared with each
+#: other.
 _SCREENS: tuple[frozenset[str], ...] = (
     frozenset({"", "run", "panel", "tree"}),
     frozenset({"", "reach", "hosts"}),
@@ -104,7 +104,7 @@ _SCREENS: tuple[frozenset[str], ...] = (
     *(frozenset({"", "wizard", step}) for step in ("clusters", "organizations", "review", "services")),
 )
 _EVERYWHERE = frozenset({"quit", "palette"})
-#: bindings that share a key, because a screen or a focused widget has only one of them
+#: Bindings that can share a key, because a screen or focused widget only ever has one of them.
 _ALTERNATIVES = (
     frozenset({"wizard.next", "wizard.deploy"}),
     frozenset({"dashboard.open", "dashboard.object", "hosts.open"}),
@@ -115,7 +115,7 @@ _ALTERNATIVES = (
 
 
 def collide(one: str, other: str) -> bool:
-    """Whether two actions can be available at the same time, so that they need different keys."""
+    """Return whether two actions can be available at the same time, and so need different keys."""
     if any({one, other} <= names for names in _ALTERNATIVES):
         return False
     if one in _EVERYWHERE or other in _EVERYWHERE:
@@ -125,7 +125,7 @@ def collide(one: str, other: str) -> bool:
 
 
 def complete_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
-    """The keys of all actions: the user's, else the defaults. An added default loses the keys that the user has taken."""
+    """Merge the user's keymap with the defaults. Defaults in `_ADDED` lose any key that conflicts with the user's."""
     own_keys = {action: [key.strip() for key in keys.split(",")] for action, keys in keymap.items()}
     completed = DEFAULTS | {action: ",".join(keys) for action, keys in own_keys.items()}
     for action in _ADDED.keys() - keymap.keys():
@@ -135,7 +135,7 @@ def complete_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
 
 
 def normalize_key(key: str) -> str:
-    """The canonical name of a key with two names: `?` is `question_mark`."""
+    """Return a key's canonical name, such as `question_mark` for `?`."""
     *modifiers, last = key.strip().split("+") if key.strip() != "+" else ["+"]
     if len(last) == 1 and not last.isalnum():
         last = unicodedata.name(last, last).lower().replace("-", "_").replace(" ", "_")
@@ -143,7 +143,7 @@ def normalize_key(key: str) -> str:
 
 
 def is_key(text: str) -> bool:
-    """Whether a terminal can send this key. Names are Textual's: `f5`, `ctrl+x`, `G`, `question_mark`."""
+    """Return whether `text` is a key that a terminal can send, in Textual's naming: `f5`, `ctrl+x`, `question_mark`."""
     *modifiers, key = text.strip().split("+") if text.strip() != "+" else ["+"]
     if not set(modifiers) <= _MODIFIERS or not key:
         return False

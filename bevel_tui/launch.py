@@ -1,4 +1,4 @@
-"""The console script `bevel-tui`. It answers `--version` before it imports the commands, which takes ten times as long."""
+"""The `bevel-tui` console script. It handles `--version` itself, since importing the commands is ten times slower."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from bevel_tui import __version__
 
 
 def main() -> None:
-    """Run the program with the arguments of this process."""
+    """Run bevel-tui with this process's arguments."""
     if sys.argv[1:] == ["--version"]:
         try:
             sys.stdout.write(f"bevel-tui {__version__}\n")
             sys.stdout.flush()
             return
-        except (AttributeError, OSError):  # stdout is closed or its disk is full: the commands handle this
+        except (AttributeError, OSError):  # stdout is closed or the disk is full; let the CLI handle it
             pass
     if sys.platform not in ("linux", "darwin"):
         sys.stderr.write("bevel-tui supports only Linux, macOS, and Windows with WSL 2.\n")
-        if sys.platform in ("win32", "cygwin", "msys"):  # other kinds of Unix probably work
+        if sys.platform in ("win32", "cygwin", "msys"):  # other Unix systems probably work
             raise SystemExit(2)
     from bevel_tui.garbage_collection import reduce_garbage_collection
 

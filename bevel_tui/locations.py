@@ -1,6 +1,6 @@
-"""Folders of bevel-tui's own files. `bevel-tui paths` prints them, and `$XDG_*` variables change them.
+"""Locate bevel-tui's own files. `bevel-tui paths` prints the folders, and the `$XDG_*` variables override them.
 
-These files are not needed to continue with a network, because its state is stored in its clusters. Only local clusters need theirs.
+A network's state is stored in its clusters, so these files are not needed to manage it, unless its clusters are local.
 """
 
 from __future__ import annotations
@@ -12,15 +12,15 @@ from contextlib import suppress
 from pathlib import Path
 
 _APP = "bevel-tui"
-#: the events of a run, in its folder
+#: The name of the event file in a run's folder.
 JOURNAL = "events.jsonl"
-#: the contexts of a local network, in its folder
+#: The name of the kubeconfig in a local network's folder.
 LOCAL_KUBECONFIG = "kubeconfig"
 _LOCAL_CONTEXT = re.compile(r"local\.([a-z0-9][-a-z0-9]*)\.[-a-z0-9]+")
 
 
 def ensure_home() -> None:
-    """Give a user without a home folder a temporary one. Jobs often run under an ID that the system does not know."""
+    """Create a temporary home folder if the user has none, as is common for jobs that run under an unknown UID."""
     try:
         Path.home()
     except RuntimeError:
@@ -32,15 +32,15 @@ def ensure_home() -> None:
 
 
 def settings_file() -> Path:
-    """The user's settings: ``$XDG_CONFIG_HOME/bevel-tui/config.yaml``."""
-    from platformdirs import user_config_path  # 15 ms
+    """Return the path of the user's settings file, ``$XDG_CONFIG_HOME/bevel-tui/config.yaml``."""
+    from platformdirs import user_config_path  # this import takes 15 ms
 
     ensure_home()
     return user_config_path(_APP) / "config.yaml"
 
 
 def state() -> Path:
-    """Files of runs and sandboxes: ``$XDG_STATE_HOME/bevel-tui``."""
+    """Return the folder for run and sandbox files, ``$XDG_STATE_HOME/bevel-tui``."""
     from platformdirs import user_state_path
 
     ensure_home()
@@ -48,43 +48,43 @@ def state() -> Path:
 
 
 def runs() -> Path:
-    """A folder for each run, with its events and its report."""
+    """Return the folder that has a subfolder with the events and report of each run."""
     return state() / "runs"
 
 
 def list_journals() -> list[Path]:
-    """Return the journals of all runs, the newest first."""
+    """Return the journals of all runs, newest first."""
     journals: list[tuple[float, Path]] = []
     for path in runs().glob(f"*/{JOURNAL}"):
-        with suppress(OSError):  # another program may delete it meanwhile
+        with suppress(OSError):  # another process may have just deleted it
             journals.append((path.stat().st_mtime, path))
     return [path for _, path in sorted(journals, reverse=True)]
 
 
 def logs() -> Path:
-    """Tracebacks of bugs, and the debug logs of screens."""
+    """Return the folder for tracebacks and the TUI's debug logs."""
     return state() / "logs"
 
 
 def sandboxes() -> Path:
-    """A folder for each running sandbox."""
+    """Return the folder that has a subfolder for each running sandbox."""
     return state() / "sandbox"
 
 
 def local_networks() -> Path:
-    """A folder for each network with clusters on this machine."""
+    """Return the folder that has a subfolder for each network with clusters on this machine."""
     return state() / "local"
 
 
 def find_local_kubeconfig(context: str) -> Path | None:
-    """The kubeconfig with a context ``local.NETWORK.CLUSTER``. None for any other context."""
+    """Return the kubeconfig for a ``local.NETWORK.CLUSTER`` context, or None for any other context."""
     match = _LOCAL_CONTEXT.fullmatch(context)
     path = local_networks() / match[1] / LOCAL_KUBECONFIG if match else None
     return path if path is not None and path.is_file() else None
 
 
 def cache() -> Path:
-    """Downloaded files: ``$XDG_CACHE_HOME/bevel-tui``."""
+    """Return the folder for downloaded files, ``$XDG_CACHE_HOME/bevel-tui``."""
     from platformdirs import user_cache_path
 
     ensure_home()
@@ -92,5 +92,5 @@ def cache() -> Path:
 
 
 def charts() -> Path:
-    """Downloaded charts."""
+    """Return the folder for downloaded charts."""
     return cache() / "charts"

@@ -1,7 +1,7 @@
-"""The wire format of protobuf, with fields addressed by their numbers.
+"""A minimal protobuf encoder and decoder that addresses fields by number.
 
-Fabric's messages, gRPC's health check and the sandbox's API server each need only a few fields. Generated classes would
-need a compiler and the definitions of three projects.
+Fabric's messages, the gRPC health check and the sandbox's API server each need only a few fields, whereas generated
+classes would require a compiler and the .proto files of three projects.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ _FIXED_32 = 5
 
 
 def encode(*fields: tuple[int, int | str | bytes]) -> bytes:
-    """A message from numbers and values. Zeros are omitted, as Go does when it encodes a message again."""
+    """Encode a message from (field number, value) pairs. Zeros are omitted, as when Go re-encodes a message."""
     message = bytearray()
     for number, value in fields:
         if not isinstance(value, int):
@@ -27,10 +27,11 @@ def encode(*fields: tuple[int, int | str | bytes]) -> bytes:
     return bytes(message)
 
 
-def decode_fields(data: bytes, *, may_be_cut: bool = False) -> Iterator[tuple[int, int | bytes]]:
-    """The numbers and values of a message's fields. Fields of a fixed width are skipped.
+def decode_fields(data: bytes, *, allow_truncated: bool = False) -> Iterator[tuple[int, int | bytes]]:
+    """Yield the number and value of each field in a message, skipping fixed-width fields.
 
-    Raises ValueError for a malformed message. With `may_be_cut`, a field that the data end in has the bytes up to there.
+    Raises ValueError if the message is malformed. With `allow_truncated`, a truncated last field yields the bytes that are
+    present.
     """
     offset = 0
     while offset < len(data):
@@ -42,40 +43,43 @@ def decode_fields(data: bytes, *, may_be_cut: bool = False) -> Iterator[tuple[in
             yield number, value
         elif wire_type == _BYTES:
             length, offset = _decode_varint(data, offset)
-            if offset + length > len(data) and not may_be_cut:
+            if offset + length > len(data) and not allow_truncated:
                 raise ValueError("a field is longer than the message")
             yield number, data[offset : offset + length]
             offset += length
         elif wire_type in {_FIXED_64, _FIXED_32}:
             offset += 8 if wire_type == _FIXED_64 else 4
         else:
-            raise ValueError(f"wire type {wire_type}")
+            raise ValueError(f"unsupported wire type {wire_type}")
 
 
 def read_fields(data: bytes) -> dict[int, list[bytes]]:
-    """The fields by their number, up to the place where the data are cut or malformed. Numbers are little-endian bytes."""
+    """Return the fields by number, stopping where the data is truncated or malformed.
+
+    Integers are returned as little-endian bytes.
+    """
     fields: dict[int, list[bytes]] = {}
     with contextlib.suppress(ValueError):
-        for number, value in decode_fields(data, may_be_cut=True):
+        for number, value in decode_fields(data, allow_truncated=True):
             content = value.to_bytes((value.bit_length() + 7) // 8, "little") if isinstance(value, int) else value
             fields.setdefault(number, []).append(content)
     return fields
 
 
 def read_bytes(message: bytes, *path: int) -> bytes:
-    """The field at a path of numbers through nested messages. Empty if it is missing."""
+    """Follow a path of field numbers through nested messages, and return that field, or b"" if it is missing."""
     for number in path:
         message = read_fields(message).get(number, [b""])[0]
     return message
 
 
 def read_text(message: bytes, *path: int) -> str:
-    """Like `read_bytes`, for a string."""
+    """Like `read_bytes`, but decode the field as a string."""
     return read_bytes(message, *path).decode(errors="replace")
 
 
 def read_number(message: bytes, *path: int) -> int:
-    """Like `read_bytes`, for a number."""
+    """Like `read_bytes`, but decode the field as an integer."""
     return int.from_bytes(read_bytes(message, *path), "little")
 
 
@@ -93,4 +97,4 @@ def _decode_varint(data: bytes, offset: int) -> tuple[int, int]:
         value |= (byte & 0x7F) << 7 * place
         if byte < 0x80:
             return value, offset + place + 1
-    raise ValueError("a number is cut, or longer than 64 bits")
+    raise ValueError("a varint is truncated or longer than 64 bits")

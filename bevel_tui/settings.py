@@ -1,8 +1,8 @@
-"""The user's settings for all networks, from a YAML file.
+"""Load the user's settings, which apply to all networks, from a YAML file.
 
-The order of priority is: command-line option, environment variable ``BEVEL_TUI_<NAME>``, file, default. Options that
-confirm a question (`--yes`) or allow data loss cannot be settings. $KUBECONFIG is an environment variable, too: it takes
-precedence over the setting `kubeconfig`.
+The order of precedence is: command-line option, ``BEVEL_TUI_<NAME>`` environment variable, settings file, default.
+$KUBECONFIG also takes precedence over the `kubeconfig` setting. Options that skip a confirmation (`--yes`) or allow
+data loss cannot be set in the file.
 """
 
 from __future__ import annotations
@@ -33,19 +33,21 @@ class Settings(Model):
     )
     gateway_charts: Text | None = Field(None, description="Source of the gateway charts, as for --charts.")
     timeout: Annotated[str, Field(pattern=r"^([0-9]+(\.[0-9]+)?[hms]?)+$")] | None = Field(
-        None, description="Budget for a whole run, such as 45m."
+        None, description="Time limit for a whole run, such as 45m."
     )
-    color: Literal["auto", "always", "never"] | None = Field(None, description="Colour of headless output.")
-    theme: Text | None = Field(None, description="Theme of the screens; the command palette lists them.")
+    color: Literal["auto", "always", "never"] | None = Field(None, description="When to use color in command output.")
+    theme: Text | None = Field(None, description="Full-screen theme; the command palette lists the themes.")
     keymap: dict[Text, Text] = Field(
-        {}, description="Action -> keys, comma-separated, such as `quit: ctrl+x`; the help screen names the actions."
+        {}, description="Comma-separated keys for each action, such as `quit: ctrl+x`; the help screen lists actions."
     )
 
 
 def load(path: Path | None = None) -> Settings:
-    """Load a settings file. Default: `locations.settings_file`; without a file, all settings have their defaults.
+    """Load a settings file, by default `locations.settings_file`. If it does not exist, all settings use their
+    defaults.
 
-    `kubeconfig` is None if $KUBECONFIG is set. Raises BevelError(settings-invalid) with all problems in `details`, each with its path and line.
+    `kubeconfig` is None if $KUBECONFIG is set. Raises BevelError(settings-invalid), whose `details` list every problem
+    with its path and line.
     """
     path = path or locations.settings_file()
     text = _read_text(path)
@@ -72,7 +74,7 @@ def load(path: Path | None = None) -> Settings:
 
 
 def _read_text(path: Path) -> str:
-    """A missing file counts as empty."""
+    """Return the file's text, or "" if it does not exist."""
     try:
         return text_files.read_text(path, text_files.MIB)
     except FileNotFoundError:
@@ -85,13 +87,15 @@ def _read_text(path: Path) -> str:
 
 
 def _check_keymap(keymap: Mapping[str, str]) -> Iterator[PresetProblem]:
-    """Validate a keymap. Unknown names and keys are errors, and so is a key for two actions, whether the second one
-    is in the keymap or a default that does not give way."""
+    """Yield an error for each unknown action, unknown key or key conflict in a keymap.
+
+    A key can conflict with another entry in the keymap, or with a default binding that the keymap does not displace.
+    """
     used_keys = [
         (name, normalize_key(key))
-        for name, its in complete_keymap(keymap).items()
+        for name, default_keys in complete_keymap(keymap).items()
         if name not in keymap
-        for key in its.split(",")
+        for key in default_keys.split(",")
     ]
     for action, key_names in keymap.items():
         place = ("keymap", action)
@@ -101,7 +105,7 @@ def _check_keymap(keymap: Mapping[str, str]) -> Iterator[PresetProblem]:
             for other_action, other_key in used_keys:
                 if other_key == normalize_key(key) and collide(other_action, action):
                     yield error(
-                        "value", place, f"`{printable(key)}` is also the key of `{other_action}` on the same screen"
+                        "value", place, f"`{printable(key)}` is already bound to `{other_action}` on the same screen"
                     )
             if action in ACTIONS:
                 used_keys.append((action, normalize_key(key)))
@@ -111,15 +115,15 @@ def _check_spelling(action: str, keys: list[str]) -> Iterator[PresetProblem]:
     if action not in ACTIONS:
         close = spelling_suggestions.find_nearest(action, ACTIONS)
         hint = f"; did you mean `{close}`?" if close else "; the help screen (F1) lists the names"
-        yield error("unknown-key", ("keymap", action), f"there is no action `{printable(action)}`{hint}")
+        yield error("unknown-key", ("keymap", action), f"unknown action `{printable(action)}`{hint}")
     for key in keys:
         if not is_key(key):
-            message = f"`{printable(key)}` is not a key; valid keys are, for example, f5, ctrl+x, shift+up, space, G"
+            message = f"`{printable(key)}` is not a valid key; examples: f5, ctrl+x, shift+up, space, G"
             yield error("value", ("keymap", action), message)
 
 
 def _translate_problem(e: ErrorDetails, texts: Mapping[YamlPath, str]) -> PresetProblem:
-    """Report a problem as for presets, without their schema."""
+    """Convert a validation error to the same kind of problem as for presets, without using the preset schema."""
     path = tuple(e["loc"])
     if e["type"] == "extra_forbidden":
         key = str(path[-1])
@@ -129,6 +133,6 @@ def _translate_problem(e: ErrorDetails, texts: Mapping[YamlPath, str]) -> Preset
         return error("value", path, "must be a duration such as 90s, 45m or 1h30m")
     if e["type"] == "literal_error":
         return error("value", path, f"must be one of {e['ctx']['expected'].replace(chr(39), '')}")
-    from bevel_tui.network import validation_messages  # imports the models of all ledgers
+    from bevel_tui.network import validation_messages  # slow: imports the models of all ledgers
 
     return validation_messages.translate_errors([e], texts)[0]

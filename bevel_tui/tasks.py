@@ -1,7 +1,8 @@
-"""The one way to run and stop concurrent tasks.
+"""Helpers for running and stopping concurrent tasks. Use these instead of asyncio's own.
 
-`asyncio.gather` leaves tasks running after a failure, perhaps against a closed client. `asyncio.TaskGroup` wraps errors in
-groups, which would hide their codes from callers. No function here returns while one of its tasks runs.
+`asyncio.gather` leaves tasks running after a failure, possibly against a closed client, and `asyncio.TaskGroup` wraps
+errors in groups, which would hide their codes from callers. The functions here never return while one of their tasks is
+still running.
 """
 
 from __future__ import annotations
@@ -17,19 +18,19 @@ Third = TypeVar("Third")
 
 
 async def gather_outcomes(parts: Iterable[Awaitable[Result]]) -> list[Result | BaseException]:
-    """Await all parts, and return the result or the error of each."""
+    """Run the awaitables concurrently, and return the result or exception of each."""
     return await asyncio.gather(*parts, return_exceptions=True)
 
 
 async def gather_all(parts: Iterable[Awaitable[Result]]) -> list[Result]:
-    """Await all parts. If some fail, raise the first error after all have ended."""
+    """Run the awaitables concurrently and return their results. If any fail, raise the first error once all finish."""
     tasks = [asyncio.ensure_future(part) for part in parts]
     await gather_outcomes(tasks)
-    return [task.result() for task in tasks]  # an error that a part returns is a result like any other
+    return [task.result() for task in tasks]  # an exception that was returned, not raised, is a normal result
 
 
 async def stop_tasks(*tasks: asyncio.Future[Result] | None) -> None:
-    """Cancel tasks, and wait until they have ended. Their errors are not raised."""
+    """Cancel the tasks and wait for them to finish, ignoring their errors."""
     started = [task for task in tasks if task is not None]
     for task in started:
         task.cancel()
@@ -38,7 +39,10 @@ async def stop_tasks(*tasks: asyncio.Future[Result] | None) -> None:
 
 @asynccontextmanager
 async def run_tasks(*parts: Awaitable[Result]) -> AsyncIterator[list[asyncio.Future[Result]]]:
-    """Run parts beside the body of the `async with`, and then stop them, with those that the body has appended."""
+    """Run the awaitables as background tasks during the `async with` block, and cancel them on exit.
+
+    Any tasks that the block appends to the yielded list are cancelled too.
+    """
     tasks: list[asyncio.Future[Result]] = [asyncio.ensure_future(part) for part in parts]
     try:
         yield tasks
@@ -55,6 +59,9 @@ async def gather_or_stop(
 @overload
 async def gather_or_stop(*parts: Awaitable[Result]) -> tuple[Result, ...]: ...
 async def gather_or_stop(*parts: Awaitable[Any]) -> tuple[object, ...]:
-    """Await all parts. The first error stops the others, so parts that change something belong in `gather_all`."""
+    """Run the awaitables concurrently, cancelling the rest on the first error.
+
+    Use `gather_all` for operations with side effects, which should not be interrupted.
+    """
     async with run_tasks(*parts) as tasks:
         return tuple(await asyncio.gather(*tasks))

@@ -1,7 +1,7 @@
-"""The API for programs: load a Network, plan it, deploy it, check it and destroy it.
+"""The Python API: load a Network, then plan, deploy, check or destroy it.
 
-The command line and the screens use only these functions. Modules are imported when a function needs them: loading a
-preset imports pydantic, and only functions that access a cluster import the Kubernetes client.
+The CLI and the TUI use only these functions. Modules are imported lazily: loading a preset imports pydantic, and only
+functions that access a cluster import the Kubernetes client.
 
     network = load("presets/besu-two-clusters.yaml")
     async with contextlib.aclosing(deploy(network)) as events:  # leaving early ends the run cleanly
@@ -75,7 +75,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.contracts import ContractCall, ContractSource
     from bevel_tui.records.fields import SecretRef
 
-#: argument types; each costs an import that most callers do not need
+#: Argument types, which are imported lazily because most callers don't need them.
 _TYPES = {
     "Cancellation": "bevel_tui.clusters.stop_pause_retry",
     "ContractCall": "bevel_tui.records.contracts",
@@ -159,7 +159,7 @@ __all__ = [
 
 
 def __getattr__(name: str) -> Any:
-    """Import a type of `_TYPES` when a caller uses it."""
+    """Import a type listed in `_TYPES` on first use."""
     if name not in _TYPES:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return getattr(import_module(_TYPES[name]), name)

@@ -22,16 +22,13 @@ async def adopt(
     name: str | None = None,
     kubeconfig: str | None = None,
 ) -> Adopted:
-    """Describe the network that Bevel's playbooks, Flux or Helm deployed in these contexts. Default: all contexts
-    that answer.
+    """Describe the network that Bevel's playbooks, Flux or Helm deployed in the given contexts.
 
-    The clusters are only read.
+    By default, all reachable contexts are searched. `namespaces` limits the search. `name` sets the network's name in
+    the preset, which is otherwise derived from the founder and the platform. The clusters are not modified.
 
-    `namespaces`: search only these. `name`: the network's name in the preset; None: made from the founder and the
-    platform.
-
-    Raises BevelError: context-unknown, kubeconfig-unreadable, cluster-unreachable, access-denied; usage if there is
-    no such network, or more than one.
+    Raises BevelError: context-unknown, kubeconfig-unreadable, cluster-unreachable, access-denied, or usage unless there
+    is exactly one such network.
     """
     from bevel_tui.operations.adopt.read_releases import read_clusters
     from bevel_tui.operations.adopt.releases_to_networks import describe
@@ -43,10 +40,13 @@ async def adopt(
 async def running_networks(
     contexts: Sequence[str] = (), *, namespaces: Sequence[str] = (), kubeconfig: str | None = None
 ) -> tuple[RunningNetwork, ...]:
-    """The networks in these contexts that others deployed, to choose from. `describe` of each is what `adopt` returns.
+    """Return the networks that other tools deployed in the given contexts, so that the user can choose one.
 
-    The arguments are those of `adopt`. The clusters are only read. Raises BevelError: context-unknown,
-    kubeconfig-unreadable, cluster-unreachable, access-denied, usage for clusters without such a network.
+    The arguments are the same as for `adopt`, and each network's `describe` gives the same result as `adopt`. The
+    clusters are not modified.
+
+    Raises BevelError: context-unknown, kubeconfig-unreadable, cluster-unreachable, access-denied, or usage if there is
+    no such network.
     """
     from bevel_tui.operations.adopt import releases_to_networks
     from bevel_tui.operations.adopt.read_releases import read_clusters
@@ -56,7 +56,10 @@ async def running_networks(
 
 
 async def _find_usable_contexts(kubeconfig: str | None) -> tuple[Sequence[str], dict[str, ContextSource]]:
-    """The contexts that answer, one for each cluster, and further clusters by name. Raises BevelError."""
+    """Return one reachable context per cluster, and the clusters of shadowed contexts by name.
+
+    Raises BevelError if no cluster is usable.
+    """
     rows = {row.context: row async for row in look(kubeconfig)}
     reachable_rows = [row for row in rows.values() if row.state == "reachable"]
     contexts_by_cluster = {row.uid or row.context: row.context for row in reversed(reachable_rows)}
@@ -69,7 +72,7 @@ async def _find_usable_contexts(kubeconfig: str | None) -> tuple[Sequence[str], 
 async def _find_hidden_clusters(
     kubeconfig: str | None, known_clusters: set[str], taken_names: set[str]
 ) -> dict[str, ContextSource]:
-    """The further clusters in files of $KUBECONFIG whose entries have the same names as those of earlier files."""
+    """Find clusters whose entries are shadowed by entries of the same name in an earlier $KUBECONFIG file."""
     from bevel_tui.clusters.kube.contexts import read
     from bevel_tui.operations.adopt.read_releases import ContextSource
     from bevel_tui.tasks import gather_or_stop

@@ -1,4 +1,4 @@
-"""Back up keys, genesis and certificates of organizations, and restore them."""
+"""Back up and restore the keys, genesis and certificates of organizations."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ async def take_backup(
     vault: str | None = None,
     on_failure: Callable[[str, BevelError], None] | None = None,
 ) -> tuple[Backup, ...]:
-    """Read the keys, genesis and certificates of each managed organization. Volumes are not included, see `save_volumes`.
+    """Read the keys, genesis and certificates of each managed organization. For volumes, see `save_volumes`.
 
-    The result is not encrypted: use `seal_backup` before you write it anywhere. `vault` is the address of HashiCorp Vault
-    for this machine, if it differs from the preset's; ``none`` skips Vault.
+    The result is not encrypted, so call `seal_backup` before you write it anywhere. `vault` is the address at which
+    this machine reaches HashiCorp Vault, if it differs from the preset's; ``none`` skips Vault.
 
-    `on_failure` gets the name and the error of each organization that cannot be saved, and the others are returned.
-    Without it, or if none can be saved, BevelError is raised.
+    If an organization cannot be backed up, `on_failure` is called with its name and the error, and the other backups
+    are still returned. Raises BevelError if there is no `on_failure` or if every organization fails.
     """
     from bevel_tui.operations.backup.take_backups import take_backups
 
@@ -33,14 +33,14 @@ async def take_backup(
 
 
 def seal_backup(backup: Backup, recipients: Iterable[str]) -> bytes:
-    """Encrypt a backup to public keys (``age1...``, ``ssh-ed25519 ...``). Raises BevelError(usage)."""
+    """Encrypt a backup for the given public keys (``age1...``, ``ssh-ed25519 ...``). Raises BevelError(usage)."""
     from bevel_tui.operations.backup.backup_file import seal
 
     return seal(backup, recipients)
 
 
 def unseal_backup(content: bytes, identities: Sequence[bytes]) -> Backup:
-    """Decrypt a backup with the contents of key files of age or SSH. Raises BevelError(usage)."""
+    """Decrypt a backup, given the contents of age or SSH key files. Raises BevelError(usage)."""
     from bevel_tui.operations.backup.backup_file import unseal
 
     return unseal(content, identities)
@@ -54,12 +54,13 @@ async def restore_backup(
     vault: str | None = None,
     allow_destructive: Sequence[str] = (),
 ) -> int:
-    """Create the objects of a backup that the cluster and Vault do not have. Returns their number. Deploy the network
-    afterwards. `vault` is as in `take_backup`. The organization's name in `allow_destructive` accepts a backup that the
-    cluster's records contradict.
+    """Create the backed-up objects that are missing from the cluster and Vault, and return how many were created.
 
-    Raises BevelError: destructive-change if the cluster has other keys, or if the organization's nodes still run in the
-    backup's cluster (nothing was changed), or an error of the cluster.
+    Deploy the network afterwards. See `take_backup` for `vault`. To restore a backup that conflicts with the cluster's
+    records, pass the organization's name in `allow_destructive`.
+
+    Raises BevelError: a cluster error, or destructive-change (before changing anything) if the cluster has different
+    keys or the organization's nodes are still running in the cluster that the backup came from.
     """
     from bevel_tui.operations.backup.restore import restore
 
@@ -77,12 +78,15 @@ async def save_volumes(
     kubeconfig: str | None = None,
     tell: Callable[[str], None] = lambda text: None,
 ) -> Backup:
-    """Save the volumes of a backup's organization, each while its node is stopped: ``copy`` into encrypted files in `folder`,
-    ``snapshot`` as VolumeSnapshots where the storage driver has them.
+    """Save the volumes of a backup's organization, stopping each node while its volumes are saved.
 
-    Returns the backup that names them: seal it, call `publish_volumes`, then write it. `releases` limits it to these nodes;
-    `tell` hears what is done, in sentences. Nodes that are stopped already are saved too, and stay stopped.
-    Raises BevelError, also if a volume is missing; the nodes that it stopped are running again then.
+    The ``copy`` method writes encrypted files to `folder`, and ``snapshot`` creates VolumeSnapshots where the storage
+    driver supports them. `releases` selects the nodes, and `tell` receives progress messages. Nodes that are already
+    stopped are saved too, and stay stopped.
+
+    Returns the backup with its volumes listed. Seal it, call `publish_volumes`, then write it.
+
+    Raises BevelError on failure, including a missing volume, after restarting the nodes that it stopped.
     """
     (saved,) = await save_network_volumes(
         network, [backup], recipients, folder, method=method, releases=releases, kubeconfig=kubeconfig, tell=tell
@@ -102,11 +106,11 @@ async def save_network_volumes(
     tell: Callable[[str], None] = lambda text: None,
     on_failure: Callable[[str, BevelError], None] | None = None,
 ) -> tuple[Backup, ...]:
-    """As `save_volumes`, for several organizations at the same time, as far as consensus and endorsement allow.
+    """Run `save_volumes` for several organizations, concurrently where consensus and endorsement allow.
 
-    `on_failure` gets the name and the error of each organization whose volumes cannot be saved, and its backup is returned
-    without volumes, or with the remaining ones if only some claims are missing. Without it,
-    or after an error that concerns all, BevelError is raised and no file remains.
+    If an organization's volumes cannot be saved, `on_failure` is called with its name and the error. Its backup is then
+    returned without volumes, or with the remaining volumes if only some claims are missing. If there is no
+    `on_failure`, or if an error affects all organizations, BevelError is raised and no files are left behind.
     """
     from bevel_tui.operations.backup.save_volumes import save
 
@@ -124,7 +128,10 @@ async def save_network_volumes(
 
 
 def publish_volumes(backup: Backup, folder: Path) -> None:
-    """Give the files of `save_volumes` the names that the backup has for them. Raises BevelError, also if one exists."""
+    """Rename the files written by `save_volumes` to the final names recorded in the backup.
+
+    Raises BevelError on failure, including when a name is already taken.
+    """
     from bevel_tui.operations.backup.save_volumes import publish
 
     publish(folder, backup.volumes)
@@ -133,8 +140,11 @@ def publish_volumes(backup: Backup, folder: Path) -> None:
 async def check_volumes(
     backup: Backup, context: str, folder: Path, *, kubeconfig: str | None = None, storage_class: str | None = None
 ) -> None:
-    """Check that `restore_volumes` has all files in `folder` and can create the volumes. Call it before `restore_backup`:
-    a deployment would start restored keys with empty volumes. Changes nothing. Raises BevelError."""
+    """Raise BevelError unless `folder` has all files that `restore_volumes` needs and the volumes can be created.
+
+    Call this before `restore_backup`, because a deployment would start nodes with restored keys but empty volumes.
+    Nothing is modified.
+    """
     from bevel_tui.operations.backup.restore_volumes import check
 
     await check(backup, context, folder, kubeconfig, storage_class)
@@ -150,11 +160,12 @@ async def restore_volumes(
     storage_class: str | None = None,
     tell: Callable[[str], None] = lambda text: None,
 ) -> int:
-    """Create and fill the volumes that a cluster lacks of a backup, after `restore_backup`, and return their number.
+    """Create and populate the backed-up volumes that are missing from the cluster, and return how many there were.
 
-    `folder` has the backup's files. `storage_class` is the cluster's StorageClass for the volumes; by default the one of the
-    preset, or the cluster's default class. Raises BevelError; the next call begins again with the volume that was not
-    finished.
+    Call this after `restore_backup`. `folder` contains the backup's files. `storage_class` is the StorageClass for the
+    volumes, and defaults to the preset's class or else the cluster's default class.
+
+    Raises BevelError on failure. The next call then restarts from the unfinished volume.
     """
     from bevel_tui.operations.backup.restore_volumes import restore
 

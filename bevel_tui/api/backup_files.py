@@ -1,6 +1,7 @@
-"""A whole backup into a folder, and a whole restore from one: the sequences of `api.backup` that commands and screens share.
+"""Write a complete backup to a folder, or restore one, by combining the steps in `api.backup`.
 
-`tell` hears each result as a sentence. `warn` hears the progress, and what a backup does not contain.
+The CLI and the TUI share these functions. The `tell` callback receives a sentence for each result, and `warn` receives
+progress messages and warnings about what the backup does not contain.
 """
 
 from __future__ import annotations
@@ -25,7 +26,11 @@ Volumes = Literal["none", "snapshot", "copy"]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BackupOptions:
-    """`recipients` are public keys. `releases` limits the volumes to these nodes. `vault` is as in `take_backup`."""
+    """Options for `write_backups`.
+
+    `recipients` are the public keys to encrypt for, and `releases` selects the nodes whose volumes are saved. See
+    `take_backup` for `vault`.
+    """
 
     recipients: Sequence[str]
     folder: Path
@@ -36,7 +41,10 @@ class BackupOptions:
 
 
 def read_recipients(keys_or_files: Sequence[str]) -> list[str]:
-    """Public keys, from keys and from files with one on each line. Raises BevelError(usage) for an invalid one."""
+    """Return the public keys, each given directly or in a file with one key per line.
+
+    Raises BevelError(usage) if a key is invalid.
+    """
     from bevel_tui.operations.backup.backup_file import read_file
     from bevel_tui.operations.backup.key_files import parse_recipients
 
@@ -51,7 +59,7 @@ def read_recipients(keys_or_files: Sequence[str]) -> list[str]:
 
 
 def create_key(path: Path) -> tuple[Path, str]:
-    """Write a new private age key, as `age-keygen` does, and return its file and the public key. No file is replaced."""
+    """Generate a private age key like `age-keygen`, and return its path and the public key. Never overwrites a file."""
     import pyrage
 
     from bevel_tui.operations.backup.backup_file import write_new
@@ -65,7 +73,8 @@ async def write_backups(
 ) -> None:
     """Write one encrypted file for each managed organization.
 
-    Raises BevelError. If only an organization, a volume or a key is missing, everything else is written first.
+    Raises BevelError on failure. If the failure is limited to an organization, a volume or a key, everything else is
+    written first.
     """
     failures: list[BevelError] = []
 
@@ -94,7 +103,7 @@ async def write_backups(
         failures += _report_missing_objects(network, backup)
     others = [organization.name for organization in network.organizations if not organization.managed]
     if others:
-        warn(f"This backup leaves out {', '.join(others)}. To save an organization that you operate, add: --as ORG")
+        warn(f"This backup does not include {', '.join(others)}. To back up an organization you operate, add: --as ORG")
     tell(f"To restore a backup: bevel-tui restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
     if failures:
         raise _combine_failures(*failures)
@@ -103,7 +112,10 @@ async def write_backups(
 async def _save_volumes(
     saving: Awaitable[tuple[Backup, ...]], cancel: Cancellation, failures: list[BevelError]
 ) -> tuple[Backup, ...]:
-    """The backups with their volumes. After a failure there are none, and the keys are saved nevertheless."""
+    """Return the backups with their volumes.
+
+    On failure, record the error and return (), so the keys are still saved.
+    """
     try:
         saved = await cancel.unless_stopped(saving)
     except BevelError as error:
@@ -130,7 +142,7 @@ def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell
 
     steps.publish_volumes(backup, options.folder)
     path = write_new(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
-    tell(f"{path}: {len(backup.objects)} objects of {backup.organization}")
+    tell(f"{path}: {len(backup.objects)} objects from {backup.organization}")
     for volume in backup.volumes:
         location = f"snapshot {volume.snapshot['handle']}" if volume.snapshot else str(options.folder / volume.file)
         size = "" if volume.snapshot else f", {decimal(volume.size)}"
@@ -142,7 +154,7 @@ def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell
 
 
 def _report_missing_objects(network: Network, backup: Backup) -> list[BevelError]:
-    """The error for a backup that lacks objects which the nodes of the preset need, if it does."""
+    """Return an error if the backup is missing objects that the preset's nodes need, or else an empty list."""
     from bevel_tui.operations.backup.decide.completeness import describe_missing_objects, missing_objects
 
     missing = missing_objects(network, backup)
@@ -163,7 +175,10 @@ def _report_missing_objects(network: Network, backup: Backup) -> list[BevelError
 def open_backup(
     file: Path, key_files: Sequence[Path], ask_passphrase: Callable[[Path], str]
 ) -> tuple[Backup, list[bytes]]:
-    """Decrypt a backup. Returns it with the unlocked keys, which its volumes need. Raises BevelError(usage)."""
+    """Decrypt a backup and return it with the unlocked keys, which are needed to decrypt its volumes.
+
+    Raises BevelError(usage).
+    """
     from functools import partial
 
     from bevel_tui.operations.backup.backup_file import read_file
@@ -175,7 +190,11 @@ def open_backup(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RestoreOptions:
-    """`folder` has the files of the volumes, and `identities` are the keys for them. The others are as in `restore_volumes`."""
+    """Options for `restore_files`.
+
+    `folder` contains the volume files, and `identities` are the keys that decrypt them. See `restore_backup` and
+    `restore_volumes` for the other fields.
+    """
 
     context: str
     folder: Path
@@ -187,12 +206,15 @@ class RestoreOptions:
 
 
 async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, warn: Tell) -> None:
-    """Create the objects and volumes of a backup that the cluster lacks. Deploy the network afterwards. Raises BevelError."""
+    """Create the backed-up objects and volumes that are missing from the cluster.
+
+    Deploy the network afterwards. Raises BevelError.
+    """
     context = options.context
     folder = options.folder
     kubeconfig = options.kubeconfig
     storage_class = options.storage_class
-    if backup.volumes:  # before the keys are created, because a deployment would start them with empty volumes
+    if backup.volumes:  # check first, or a deployment could use restored keys with empty volumes
         await steps.check_volumes(backup, context, folder, kubeconfig=kubeconfig, storage_class=storage_class)
     created = await steps.restore_backup(
         backup, context, kubeconfig=kubeconfig, vault=options.vault, allow_destructive=options.allow_destructive
@@ -203,18 +225,22 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
             backup, context, folder, options.identities, kubeconfig=kubeconfig, storage_class=storage_class, tell=warn
         )
         tell(f"{filled} of {len(backup.volumes)} volumes were created and populated.")
-    _warn_of_gaps(backup, warn)
+    _warn_about_gaps(backup, warn)
 
 
 def choose_kubeconfig(backup: Backup, context: str, kubeconfig: str | None) -> str | None:
-    """The kubeconfig for a restore: the given one or, for the backup's context, the one that its preset has for that cluster."""
+    """Return the kubeconfig to use for a restore.
+
+    An explicit `kubeconfig` takes precedence. When restoring to the backup's own context, the default is the kubeconfig
+    that the backup's preset specifies for that cluster.
+    """
     from bevel_tui.operations.backup.restore import find_saved_kubeconfig
 
     return kubeconfig or (find_saved_kubeconfig(backup) if context == backup.context else None)
 
 
 def find_backed_up_network(backup: Backup) -> Network | None:
-    """The preset that was deployed when the backup was taken. None if bevel-tui had not deployed the network."""
+    """Return the preset that was deployed when the backup was taken, or None if bevel-tui had not deployed one."""
     from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
 
     try:
@@ -223,8 +249,8 @@ def find_backed_up_network(backup: Backup) -> Network | None:
         return None
 
 
-def _warn_of_gaps(backup: Backup, warn: Tell) -> None:
-    """Report what the nodes need and the backup does not contain."""
+def _warn_about_gaps(backup: Backup, warn: Tell) -> None:
+    """Warn about anything that the nodes need but the backup does not contain."""
     from bevel_tui.operations.backup.decide.completeness import (
         describe_gaps,
         describe_missing_objects,

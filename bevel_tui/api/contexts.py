@@ -20,11 +20,11 @@ async def doctor(
     network: Network | None = None,
     progress: Callable[[str], None] | None = None,
 ) -> list[Answer]:
-    """Whether this machine can deploy: versions, Helm, kubeconfig, terminal, folders, resolvers, charts.
+    """Check whether this machine can deploy: versions, Helm, kubeconfig, terminal, folders, resolvers and charts.
 
-    It checks the charts that `network` needs, or else all of Bevel's, and caches those that it downloads. `progress`
-    gets sentences about downloads. It sends no request to a cluster. With `online` False, it also skips resolvers and
-    downloads. Never raises.
+    This checks the charts that `network` needs (by default, all of Bevel's) and caches any that it downloads.
+    `progress` receives messages about the downloads. No cluster is contacted. If `online` is False, the resolver checks
+    and downloads are skipped too. Never raises.
     """
     from bevel_tui.clusters.survey.doctor import examine_machine
 
@@ -39,7 +39,7 @@ async def doctor(
 
 
 def contexts(kubeconfig: str | None = None) -> tuple[SurveyRow, ...]:
-    """The contexts of the merged kubeconfig files, in their order, without any request to a cluster.
+    """Return the contexts of the merged kubeconfig files in order, without contacting any cluster.
 
     Raises BevelError(kubeconfig-unreadable).
     """
@@ -50,9 +50,9 @@ def contexts(kubeconfig: str | None = None) -> tuple[SurveyRow, ...]:
 
 
 async def look(kubeconfig: str | None = None, names: Iterable[str] | None = None) -> AsyncGenerator[SurveyRow, None]:
-    """Survey all contexts, or these ones, at the same time. Yields a row whenever more is known about a context.
+    """Survey the named contexts (by default, all) concurrently, and yield a context's row each time it is updated.
 
-    The clusters are only read. The row of an unusable context has the cause. Raises
+    If a context is unusable, its row gives the cause. The clusters are not modified. Raises
     BevelError(kubeconfig-unreadable).
     """
     from bevel_tui.clusters.kube.contexts import read
@@ -64,26 +64,26 @@ async def look(kubeconfig: str | None = None, names: Iterable[str] | None = None
 
 
 async def log_in(context: str, kubeconfig: str | None = None) -> None:
-    """Start the context's credential plugin on the terminal, so that the user can log in. This process keeps the
-    credentials.
+    """Run the context's credential plugin on the terminal so that the user can log in, and cache the credentials.
 
-    Raises BevelError(access-denied) if the login fails, or if the context or kubeconfig does not exist.
+    The cache lasts for the life of this process. Raises BevelError(access-denied) if the login fails, or if the context
+    or kubeconfig does not exist.
     """
     from bevel_tui.clusters.kube.contexts import read
-    from bevel_tui.clusters.kube.credentials import log_in as ask
+    from bevel_tui.clusters.kube.credentials import log_in as run_login
 
-    await ask(read(kubeconfig), context)
+    await run_login(read(kubeconfig), context)
 
 
 def terminal_taken() -> AbstractContextManager[None]:
-    """Keep credential plugins away from the terminal while a full-screen program uses it. `log_in` still gets it."""
+    """Prevent credential plugins from using the terminal while a full-screen app is running, except through `log_in`."""
     from bevel_tui.clusters.terminal import TerminalUser, use_terminal
 
     return use_terminal(TerminalUser(suspend=None))
 
 
 async def repeat_unfinished_logins() -> int:
-    """Begin again each login that has failed or still waits, and return their number. Raises BevelError(access-denied)."""
+    """Retry all failed or pending logins, and return how many there were. Raises BevelError(access-denied)."""
     from bevel_tui.clusters.kube import logins
 
     return await logins.repeat_unfinished_logins()

@@ -22,10 +22,10 @@ async def deploy_contract(
     cancel: Cancellation | None = None,
     show: ShowRun | None = None,
 ) -> ContractResult:
-    """Deploy a contract. If the same contract is already there, nothing changes. Raises BevelError.
+    """Deploy a contract, unless the same contract is already deployed. Raises BevelError.
 
-    If the platform's presets describe contracts, this function deploys the network that `add_contract` returns. `show` then
-    receives the events of that run, and must read all of them.
+    On platforms whose presets list contracts, this deploys the network that `add_contract` returns. `show` then
+    receives the events of that run, and must consume all of them.
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.ledger import contracts
@@ -34,9 +34,10 @@ async def deploy_contract(
 
 
 def add_contract(network: Network, source: ContractSource, preset_folder: Path | None = None) -> Network | None:
-    """The network with this contract, or None if the platform's presets do not describe contracts. Raises BevelError.
+    """Return the network with the contract added, or None if the platform's presets do not list contracts.
 
-    Use the result for later calls and deployments. Its paths are relative to `preset_folder`, and absolute without one.
+    Use the result for later calls and deployments. Its paths are relative to `preset_folder` if that is given, and
+    absolute otherwise. Raises BevelError.
     """
     from bevel_tui.operations.ledger import contracts
 
@@ -44,35 +45,38 @@ def add_contract(network: Network, source: ContractSource, preset_folder: Path |
 
 
 async def invoke_contract(network: Network, call: ContractCall, *, kubeconfig: str | None = None) -> ContractResult:
-    """Send a transaction and wait until it is committed. Raises BevelError: contract-refused says who refused and why."""
+    """Send a transaction and wait until it is committed.
+
+    Raises BevelError on failure. A contract-refused error explains who rejected the transaction and why.
+    """
     from bevel_tui.operations.ledger import contracts
 
     return await contracts.invoke_contract(network, call, kubeconfig)
 
 
 async def query_contract(network: Network, call: ContractCall, *, kubeconfig: str | None = None) -> ContractResult:
-    """Call a function without a transaction. Raises BevelError."""
+    """Call a contract function without sending a transaction. Raises BevelError."""
     from bevel_tui.operations.ledger import contracts
 
     return await contracts.query_contract(network, call, kubeconfig)
 
 
 async def list_contracts(network: Network, *, kubeconfig: str | None = None) -> Sequence[Contract]:
-    """The contracts that this operator can call. Raises BevelError."""
+    """Return the contracts that this operator can call. Raises BevelError."""
     from bevel_tui.operations.ledger import contracts
 
     return await contracts.list_contracts(network, kubeconfig)
 
 
 def has_contracts(network: Network) -> bool:
-    """Whether these functions support the network's platform."""
+    """Return whether bevel-tui supports contracts on the network's platform."""
     from bevel_tui.platforms.registry import platform
 
     return "contracts" in platform(network.platform.type).modules
 
 
 def find_client_command(network: Network) -> str:
-    """The shell command that runs the client program of `bevel-tui connect`. Empty if the platform has no contracts."""
+    """Return the shell command that runs the client from `bevel-tui connect`, or "" if the platform has no contracts."""
     from bevel_tui.platforms.registry import platform
 
     module = platform(network.platform.type).contracts()

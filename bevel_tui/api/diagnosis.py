@@ -24,18 +24,20 @@ def watch(
     probe: float | None = None,
     namespaces: Iterable[str] = (),
 ) -> Watching:
-    """Watch the clusters of networks or contexts. Default: every context that has a network.
+    """Watch the clusters of the given networks or contexts, or by default every context that has a network.
 
-    A network in one context adds its other clusters. With `namespaces`, only networks with an organization in one of
-    these are included, as its operator sees them, without the namespaces of others.
+    If a network is found in one context, its other clusters are watched too. `namespaces` limits the watch to networks
+    that have an organization in one of those namespaces, and excludes the namespaces of other operators.
 
         async with api.watch(contexts=["east"]) as watching:
             async for snapshot in watching.snapshots():
                 diagnosis = api.diagnose(snapshot)
 
-    The first snapshot follows after the clusters were read; unreachable ones delay it by a few seconds at most. Each
-    change gives another one. `probe`: seconds between two rounds of reachability checks; None: no checks. The
-    clusters are only read. Entering raises BevelError: context-unknown, kubeconfig-unreadable.
+    The first snapshot arrives once the clusters have been read, and unreachable clusters delay it by a few seconds at
+    most. After that, every change produces a new snapshot. `probe` is the interval between reachability checks in
+    seconds, or None to disable them. The clusters are not modified.
+
+    Entering the context manager raises BevelError: context-unknown, kubeconfig-unreadable.
     """
     from bevel_tui.operations.watch.watch import Watching
 
@@ -69,9 +71,12 @@ async def snapshot(
     namespaces: Iterable[str] = (),
     on_progress: Callable[[Snapshot], None] | None = None,
 ) -> Snapshot:
-    """One complete snapshot, as from `watch`. With `probe`, it includes reachability checks and the answers of the nodes.
+    """Take one complete snapshot, like those that `watch` produces.
 
-    `on_progress` gets incomplete snapshots in the meantime. Raises BevelError: context-unknown, kubeconfig-unreadable, usage if no network is found.
+    With `probe`, the snapshot includes reachability checks and the nodes' responses. `on_progress` receives partial
+    snapshots while the clusters are being read.
+
+    Raises BevelError: context-unknown, kubeconfig-unreadable, or usage if no network is found.
     """
     from bevel_tui.operations.watch.watch import take_snapshot
 
@@ -79,14 +84,15 @@ async def snapshot(
 
 
 def diagnose(snapshot: Snapshot, *, kubeconfig: str | None = None) -> Diagnosis:
-    """Diagnose a snapshot: root causes first, each followed by its consequences.
+    """Diagnose a snapshot, listing each root cause followed by its consequences.
 
-    Pure. It reuses the findings of clusters that are the same object as in the previous snapshot. Commands in
-    findings can be pasted; they contain `kubeconfig` if it is not the default one. Secrets in quotations are masked.
+    This function does no I/O. If a cluster is the same object as in the previous snapshot, its findings are reused. The
+    commands in findings are ready to paste, and include `kubeconfig` unless it is the default. Secrets in quoted output
+    are masked.
     """
-    from bevel_tui.diagnosis.diagnose import diagnose as judge
+    from bevel_tui.diagnosis.diagnose import diagnose as diagnose_snapshot
 
-    return judge(snapshot, kubeconfig)
+    return diagnose_snapshot(snapshot, kubeconfig)
 
 
 async def certificates(
@@ -96,10 +102,10 @@ async def certificates(
     kubeconfig: str | None = None,
     namespaces: Iterable[str] = (),
 ) -> Expiry:
-    """The certificates of networks on all clusters, the earliest end first. Arguments as for `snapshot`.
+    """Return the networks' certificates from all clusters, sorted by expiry. The arguments are as for `snapshot`.
 
-    Without the right to read Secrets, the certificates from the gateways' TLS handshakes are listed, and `missing`
-    says so. Raises BevelError: context-unknown, kubeconfig-unreadable, usage if no network is found.
+    Without permission to read Secrets, the certificates come from TLS handshakes with the gateways, and `missing`
+    reports this. Raises BevelError: context-unknown, kubeconfig-unreadable, or usage if no network is found.
     """
     from bevel_tui.operations.watch.read_certificate_expiry import read_expiry
 
@@ -107,38 +113,43 @@ async def certificates(
 
 
 def expiry(snapshot: Snapshot) -> Expiry:
-    """The certificates in a snapshot, the earliest end first. Pure."""
-    from bevel_tui.diagnosis.certificate_list import expiry as listed
+    """Return the certificates in a snapshot, sorted by expiry. Does no I/O."""
+    from bevel_tui.diagnosis.certificate_list import expiry as list_certificates
 
-    return listed(snapshot)
+    return list_certificates(snapshot)
 
 
 def timeline(before: Snapshot, after: Snapshot) -> tuple[Moment, ...]:
-    """The changes between two snapshots of one watch: access, releases, states of objects, problems. Pure."""
+    """Return the changes in access, releases, object states and problems between two snapshots. Does no I/O.
+
+    Both snapshots must come from the same watch.
+    """
     from bevel_tui.diagnosis.snapshot_changes import between
 
     return between(before, after, diagnose(before), diagnose(after))
 
 
 def load_snapshot(path: Path) -> Snapshot:
-    """A snapshot from a file (JSON, gzipped JSON, YAML). Raises BevelError(snapshot-unreadable)."""
+    """Load a snapshot from a JSON, gzipped JSON or YAML file. Raises BevelError(snapshot-unreadable)."""
     from bevel_tui.records.snapshot_file import load
 
     return load(path)
 
 
 def save_snapshot(snapshot: Snapshot, path: Path) -> None:
-    """Write a snapshot to a file that only its owner can read; gzipped if the name ends in .gz. Secrets in logs and
-    messages are masked. Raises OSError."""
+    """Write a snapshot to a file that only its owner can read, masking secrets in logs and messages.
+
+    The file is gzipped if its name ends in .gz. Raises OSError.
+    """
     from bevel_tui.records.snapshot_file import save
 
     save(snapshot, path)
 
 
 def actions(snapshot: Snapshot, about: Subject, *, kubeconfig: str | None = None) -> tuple[Action, ...]:
-    """The repair actions for a finding or an object, each with the equivalent command.
+    """Return the repair actions for a finding or an object, each with the equivalent command.
 
-    The commands can be pasted; they contain `kubeconfig` if it is not the default one.
+    The commands are ready to paste, and include `kubeconfig` unless it is the default.
     """
     from bevel_tui.operations.watch.repair_actions import offer_actions
 
@@ -146,10 +157,10 @@ def actions(snapshot: Snapshot, about: Subject, *, kubeconfig: str | None = None
 
 
 async def act(action: Action, *, kubeconfig: str | None = None, readonly: bool = False) -> ActionDone:
-    """Run a confirmed action on an object: restart-pod, rerun-job, rollback.
+    """Run a restart-pod, rerun-job or rollback action that the user has confirmed.
 
-    The other kinds have their own functions: `deploy` for retry-release, `Watching.probe` for rerun-checks. Raises
-    BevelError: read-only, or an error of the cluster.
+    For the other actions, use `deploy` (retry-release) or `Watching.probe` (rerun-checks). Raises BevelError:
+    read-only, or a cluster error.
     """
     from bevel_tui.operations.watch.perform_repair import perform
     from bevel_tui.records.errors import BevelError, Code
@@ -160,8 +171,10 @@ async def act(action: Action, *, kubeconfig: str | None = None, readonly: bool =
 
 
 def bundle(snapshot: Snapshot, path: Path) -> tuple[str, ...]:
-    """Write a support archive (.tar.gz) of a snapshot with masked secrets. Returns the names of its files. Raises
-    OSError."""
+    """Write a snapshot to a support archive (.tar.gz) with secrets masked, and return the names of the files in it.
+
+    Raises OSError.
+    """
     from bevel_tui.operations.watch.support_archive import write
 
     return write(snapshot, diagnose(snapshot), path)

@@ -1,4 +1,4 @@
-"""Presets, Bevel's network.yaml, and plans."""
+"""Load presets, import and export Bevel's network.yaml, and build plans."""
 
 from __future__ import annotations
 
@@ -24,15 +24,15 @@ def load(
     namespaces: Iterable[str] = (),
     domains: Iterable[str] = (),
 ) -> Network:
-    """Load a preset: the path of a file, or the name of a shipped preset.
+    """Load a preset from a file path, or a shipped preset by name.
 
-    `own`: the organizations of this operator. They are managed and all others are not, whatever the preset says.
-    Without them, the preset's `managed` fields apply. `namespaces` selects organizations by their namespaces instead.
-    `contexts` (``CLUSTER=CONTEXT``, or ``CONTEXT`` for a single cluster) replace the preset's contexts, and `domains`
-    (``auto``, or ``CLUSTER=DOMAIN``) its domains.
+    `own` lists this operator's organizations. If it is given, only those are managed, regardless of the preset's
+    `managed` fields. `namespaces` does the same, but selects organizations by namespace. `contexts`
+    (``CLUSTER=CONTEXT``, or ``CONTEXT`` for a single cluster) overrides the preset's contexts, and `domains` (``auto``,
+    or ``CLUSTER=DOMAIN``) overrides its domains.
 
-    Raises BevelError: preset-missing, preset-syntax, or preset-invalid with all problems in `details`, each with its
-    YAML path and line; usage for an unknown organization, cluster or namespace.
+    Raises BevelError: preset-missing, preset-syntax, preset-invalid (`details` lists every problem with its YAML path
+    and line), or usage for an unknown organization, cluster or namespace.
     """
     from bevel_tui.network.context_option import use_contexts
     from bevel_tui.network.load import load as read
@@ -43,9 +43,9 @@ def load(
 
 
 def endpoints(network: Network) -> tuple[EndpointSummary, ...]:
-    """The addresses of a network's ledger, without reading its clusters. Pure.
+    """Return a network's ledger endpoints without contacting its clusters.
 
-    Indy has IP addresses as hosts. Without a fixed address in the preset, they are only known after a run.
+    Indy uses IP addresses as hosts, so unless the preset sets a fixed address, they are only known after a run.
     """
     from bevel_tui.operations.deploy.run.outcome_exit_code import list_endpoints
     from bevel_tui.platforms.common.pod_roles import find_roles
@@ -54,11 +54,12 @@ def endpoints(network: Network) -> tuple[EndpointSummary, ...]:
 
 
 def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imported:
-    """Read Bevel's network.yaml. Returns the Network and notes for the user; no file is written.
+    """Read Bevel's network.yaml and return the Network with notes for the user, without writing any file.
 
-    The network is a new one, so it gets current versions and defaults. Secrets become references. The notes of kind `secret` list the variables to set.
+    The network is treated as new, so it gets current versions and defaults. Secrets are replaced by references, and the
+    `secret` notes list the variables to set.
 
-    Raises BevelError: preset-missing, preset-syntax, or network-yaml-refused with the unsupported settings, one per
+    Raises BevelError: preset-missing, preset-syntax, or network-yaml-refused, which lists one unsupported setting per
     line.
     """
     from dataclasses import replace
@@ -81,18 +82,20 @@ def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imp
 
 
 def export_network_yaml(network: Network) -> Exported:
-    """The network.yaml of a Network, and the settings that the format cannot hold, by preset path. Pure."""
+    """Convert a Network to network.yaml, and list the settings that the format cannot express by their preset path.
+
+    Does no I/O.
+    """
     from bevel_tui.network.bevel_yaml.write import write_network_yaml
 
     return write_network_yaml(network)
 
 
 def plan(network: Network) -> Plan:
-    """The steps that deploy the Network, as a deterministic graph. No file or cluster is read.
+    """Return the deterministic graph of steps that deploys the Network, without reading any file or cluster.
 
-    For a running network, the clusters hold more facts (permanent results). A deployment reads them.
-
-    Raises BevelError(preset-invalid) if a rule refuses the Network.
+    The clusters of a running network also store permanent results, which only a deployment reads. Raises
+    BevelError(preset-invalid) if the Network violates a rule.
     """
     from bevel_tui.plan.build import build
 
@@ -100,24 +103,26 @@ def plan(network: Network) -> Plan:
 
 
 def footprint(made: Plan) -> Mapping[str, Footprint]:
-    """The resources that a plan needs in each cluster: pods, volumes, storage. No request is sent."""
+    """Return the pods, volumes and storage that a plan needs in each cluster, without contacting the clusters."""
     from bevel_tui.plan.footprint import footprint as count
 
     return count(made)
 
 
 def secret_problem(reference: SecretRef) -> str | None:
-    """The reason why a secret reference cannot be resolved now, as a sentence; None if it can. It never contains the
-    value."""
+    """Return a sentence explaining why a secret reference cannot be resolved, or None if it can.
+
+    The sentence never contains the secret's value.
+    """
     from bevel_tui.clusters.secret_references import find_problem
 
     return find_problem(reference.env, reference.file)
 
 
 async def missing_charts(network: Network) -> tuple[str, ...]:
-    """Charts of the plan that the Network's chart sources do not have, one sentence each.
+    """Return a sentence for each chart in the plan that is missing from the Network's chart sources.
 
-    Sources that the preset does not name (the default sources, placeholders) are not checked.
+    Only sources that the preset specifies are checked, not default sources or placeholders.
     """
     from bevel_tui.clusters.helm.chart_sources import ChartLocator
     from bevel_tui.records.errors import BevelError

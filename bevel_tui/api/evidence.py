@@ -1,4 +1,4 @@
-"""Single reads from clusters, for `assistant`, prompts and `plan --diff`. Not part of the public API."""
+"""One-off cluster reads for `assistant`, prompts and `plan --diff`. Not part of the public API."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ if TYPE_CHECKING:
 
 
 async def read_secret_values(snapshot: Snapshot, kubeconfig: str | None) -> tuple[str, ...]:
-    """The values of the Secrets in the namespaces that a snapshot has logs or networks of, so that they can be masked.
+    """Return the Secret values to mask, from every namespace that has logs or a network in the snapshot.
 
-    Clusters that do not answer are left out.
+    Clusters that do not respond are skipped.
     """
     from bevel_tui.operations.watch.read_evidence import open_reader
 
@@ -35,7 +35,7 @@ async def read_secret_values(snapshot: Snapshot, kubeconfig: str | None) -> tupl
 
 
 async def examine_clusters(network: Network, options: RunOptions) -> list[Answer]:
-    """Whether the clusters would permit and admit a deployment. Nothing is changed."""
+    """Check whether the clusters' permissions and admission control would allow a deployment, without changing them."""
     from bevel_tui.operations.deploy import examine_clusters
 
     return await examine_clusters.examine_clusters(network, options)

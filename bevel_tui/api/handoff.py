@@ -19,10 +19,9 @@ if TYPE_CHECKING:
 
 
 async def hand_over(network: Network, receivers: Iterable[str], options: RunOptions | None = None) -> Bundle:
-    """Collect the finished material for organizations of other operators into a bundle. Clusters are only read.
+    """Bundle the material that is ready for other operators' organizations, without modifying the clusters.
 
-    Raises BevelError: handoff-empty if nothing is finished yet, step-failed for material that must not leave the
-    cluster.
+    Raises BevelError: handoff-empty if nothing is ready yet, or step-failed if the material must not leave the cluster.
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
@@ -30,13 +29,15 @@ async def hand_over(network: Network, receivers: Iterable[str], options: RunOpti
 
     stored_past = await read_past(network, options or RunOptions())
     past = None if stored_past is None else stored_past.after(network)
-    return await make_bundle(network, _after(network, past), receivers, options, agreed=_agreed(network), past=past)
+    return await make_bundle(
+        network, _build_plan(network, past), receivers, options, agreed=_get_shared_plan_id(network), past=past
+    )
 
 
 def open_bundle(path: Path, network: Network | None = None) -> Bundle:
-    """Read a bundle and verify its digests. With a Network, also verify that the bundle belongs to it.
+    """Read a bundle and verify its digests. If `network` is given, also verify that the bundle belongs to it.
 
-    Raises BevelError(handoff-refused), also for bundles with private material.
+    Raises BevelError(handoff-refused) if verification fails or the bundle contains private material.
     """
     from bevel_tui.clusters.state.bundle_file import load_bundle
     from bevel_tui.operations.deploy.handoff.bundle_import import check_against_plan
@@ -44,12 +45,12 @@ def open_bundle(path: Path, network: Network | None = None) -> Bundle:
 
     bundle = load_bundle(path)
     if network is not None:
-        check_against_plan(network, _after(network, read_bundled_past(bundle.memory, network)), bundle)
+        check_against_plan(network, _build_plan(network, read_bundled_past(bundle.memory, network)), bundle)
     return bundle
 
 
-def _after(network: Network, past: PermanentFacts | None) -> Plan:
-    """The plan of a network, based on its past if it has one."""
+def _build_plan(network: Network, past: PermanentFacts | None) -> Plan:
+    """Build the network's plan, taking its recorded state into account if there is any."""
     from bevel_tui.network.permanent_facts import predict_facts
     from bevel_tui.plan.build import build
 
@@ -57,9 +58,9 @@ def _after(network: Network, past: PermanentFacts | None) -> Plan:
 
 
 async def take_over(network: Network, bundle: Bundle, options: RunOptions | None = None) -> Taken:
-    """Store a bundle's material in this operator's clusters. A deployment that waits for it continues by itself.
+    """Store a bundle's material in this operator's clusters. A deployment that is waiting for it resumes on its own.
 
-    Raises BevelError(handoff-refused) for material that the plan does not need, and errors of clusters.
+    Raises BevelError: handoff-refused if the plan does not need the material, or a cluster error.
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.handoff.bundle_import import store_bundle
@@ -68,18 +69,20 @@ async def take_over(network: Network, bundle: Bundle, options: RunOptions | None
 
     own_past = await read_past(network, options or RunOptions())
     past = own_past or read_bundled_past(bundle.memory, network)
-    import_result = await store_bundle(network, _after(network, past), bundle, options, agreed=_agreed(network))
+    import_result = await store_bundle(
+        network, _build_plan(network, past), bundle, options, agreed=_get_shared_plan_id(network)
+    )
     if own_past is None and past is not None:
         note = (
-            "This network existed before you joined it: start the deployment now. If a run is already waiting, "
+            "This network existed before you joined it, so start the deployment now. If a run is already waiting, "
             "restart it."
         )
         return replace(import_result, notes=(*import_result.notes, note))
     return import_result
 
 
-def _agreed(network: Network) -> str:
-    """The plan id that is the same for all operators."""
+def _get_shared_plan_id(network: Network) -> str:
+    """Return the plan ID that all operators share."""
     from bevel_tui.network.ownership import seen_by_all
 
     return plan(seen_by_all(network)).id

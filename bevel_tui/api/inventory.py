@@ -1,4 +1,4 @@
-"""The presets of running networks. Each cluster stores the preset that was last deployed to it, so no file is needed."""
+"""Read the presets of running networks. Each cluster stores the preset last deployed to it, so no file is needed."""
 
 from __future__ import annotations
 
@@ -10,7 +10,10 @@ if TYPE_CHECKING:
 
 
 def parse_deployed(facts: NetworkFacts) -> Network:
-    """The Network of a snapshot's network, with the contexts of this machine. Raises BevelError for an unreadable inventory."""
+    """Parse the preset stored for a network in a snapshot, and substitute this machine's contexts.
+
+    Raises BevelError if the inventory is unreadable.
+    """
     from bevel_tui.network.load import parse_stored
 
     network = parse_stored(facts.document, source=f"the inventory of {facts.name}")
@@ -22,8 +25,10 @@ def parse_deployed(facts: NetworkFacts) -> Network:
 
 
 async def read_deployed(network: Network, *, kubeconfig: str | None = None) -> Network | None:
-    """The network of the same name as its clusters have stored it, without edits that are not deployed. It has the
-    contexts of `network`. None if no cluster that responds has it."""
+    """Return the version of `network` that its clusters have stored, which excludes any undeployed edits.
+
+    The result uses the same contexts as `network`. Returns None if no reachable cluster has a network of that name.
+    """
     from bevel_tui.operations.deploy.read_running_network import read_deployed_network
 
     return await read_deployed_network(network, kubeconfig)

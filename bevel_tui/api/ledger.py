@@ -1,4 +1,4 @@
-"""Read the ledger of a running network: heights of nodes, blocks and transactions."""
+"""Read node heights, blocks and transactions from the ledger of a running network."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ if TYPE_CHECKING:
 async def follow_ledger(
     network: Network, query: LedgerQuery, *, kubeconfig: str | None = None, pods: bool = True
 ) -> AsyncGenerator[NodeHeight | LedgerBlock, None]:
-    """Yield the height of every node after each change, and each block once. Nothing is changed. Raises BevelError.
+    """Yield each node's height whenever it changes, and each block once. Read-only. Raises BevelError.
 
-    Some ledgers can only be read by short-lived pods; `pods` False forbids them. Close the generator
-    (`contextlib.aclosing`) to end these pods.
+    Some ledgers can only be read through short-lived pods, which `pods=False` disables. Close the generator
+    (`contextlib.aclosing`) to stop those pods.
     """
     from bevel_tui.operations.deploy.read_running_network import read_running_defaults
     from bevel_tui.operations.ledger.read_ledger import follow_ledger as follow
@@ -31,7 +31,7 @@ async def follow_ledger(
 async def open_ledger_entry(
     network: Network, name: str, *, channel: str = "", kubeconfig: str | None = None
 ) -> LedgerBlock | LedgerTransaction | None:
-    """The block with this number or hash, or the transaction with this hash or id. None if the ledger has neither.
+    """Look up a block by number or hash, or a transaction by hash or ID. Return None if nothing matches.
 
     Raises BevelError.
     """

@@ -1,4 +1,4 @@
-"""The manifests of one node, so that its owner can read the pod before it exists."""
+"""Render a node's manifests, so that its owner can review the pod before it is created."""
 
 from __future__ import annotations
 
@@ -17,31 +17,36 @@ if TYPE_CHECKING:
 
 
 def find_release(network: Network, name: str) -> ReleaseStep:
-    """The release with this name: ``RELEASE``, ``ORGANIZATION/RELEASE`` or the id of its step. Raises BevelError(usage)."""
+    """Find a release by ``RELEASE``, ``ORGANIZATION/RELEASE`` or step ID. Raises BevelError(usage)."""
     from bevel_tui.records.preset_problem import printable
     from bevel_tui.records.steps import ReleaseStep
 
     releases = [step for step in plan(network).steps if isinstance(step, ReleaseStep)]
-    matches = [step for step in releases if name in (step.id, step.release, _name_release(step))]
+    matches = [step for step in releases if name in (step.id, step.release, _format_release_name(step))]
     if len(matches) == 1:
         return matches[0]
+    if matches:
+        message = f"More than one node or release is named `{printable(name)}`."
+    else:
+        message = f"No node or release is named `{printable(name)}`."
     raise BevelError(
         Code.USAGE,
-        f"{'Several nodes or releases are' if matches else 'No node or release is'} named `{printable(name)}`.",
-        remedy=f"Specify one of these: {', '.join(map(_name_release, matches or releases))}",
+        message,
+        remedy=f"Specify one of these: {', '.join(map(_format_release_name, matches or releases))}",
     )
 
 
-def _name_release(step: ReleaseStep) -> str:
+def _format_release_name(step: ReleaseStep) -> str:
     return f"{step.organization}/{step.release}" if step.organization else step.id
 
 
 async def render_manifests(
     network: Network, step: ReleaseStep, options: RunOptions, *, progress: Callable[[str], None]
 ) -> list[Object]:
-    """The objects of a release, with secrets masked. No cluster is read, so braces describe what only it knows. `progress` gets sentences about downloads.
+    """Render a release's objects with secrets masked.
 
-    Raises BevelError (chart-missing, chart-differs, chart-render, helm-missing).
+    No cluster is contacted, so values that depend on the cluster appear as placeholders in braces. `progress` receives
+    messages about downloads. Raises BevelError (chart-missing, chart-differs, chart-render, helm-missing).
     """
     from bevel_tui.clusters.helm.choose_driver import choose
     from bevel_tui.clusters.helm.render_release import render_release

@@ -1,4 +1,4 @@
-"""What a deployment would change, need or publish. These functions start no run and change nothing."""
+"""Preview what a deployment would change, need or publish, without starting a run or modifying anything."""
 
 from __future__ import annotations
 
@@ -21,11 +21,10 @@ if TYPE_CHECKING:
 
 
 async def domains(network: Network, options: RunOptions | None = None) -> list[DomainState]:
-    """The DNS state of each domain of this operator: its records, and the answers of name servers. Nothing is
-    changed.
+    """Return the DNS records and name server responses for each of this operator's domains. Read-only.
 
-    Recursive resolvers are asked only for names that the authoritative servers have, because they cache missing
-    names. Raises BevelError.
+    Recursive resolvers cache negative responses, so they are only queried for names that the authoritative servers
+    already have. Raises BevelError.
     """
     from bevel_tui.operations.deploy.dns_status import read_domain_states
 
@@ -33,25 +32,24 @@ async def domains(network: Network, options: RunOptions | None = None) -> list[D
 
 
 def dns_recipe(waiting: DomainState | DnsWaiting, form: Form) -> str:
-    """The records of a waiting domain in one of the formats in `dns_forms`. Pure."""
+    """Format the records that a domain is waiting for, in one of the formats from `dns_forms`. Does no I/O."""
     from bevel_tui.reachability.dns.record_formats import render_domain
 
     return render_domain(waiting, form)
 
 
 def dns_forms() -> tuple[Form, ...]:
-    """The formats for `dns_recipe`."""
+    """Return the formats that `dns_recipe` supports."""
     from bevel_tui.reachability.dns.record_formats import FORMS
 
     return FORMS
 
 
 async def changes(network: Network, options: RunOptions | None = None) -> list[Change]:
-    """The changes that a deployment would make now, with their reasons; empty if there are none. Clusters are only
-    read.
+    """Return the changes that a deployment would make now, with their reasons. The clusters are not modified.
 
-    Raises the errors of a deployment before its first change. Destructive changes are included, with the name
-    (`needs`) that is missing in `options.allow_destructive`.
+    Raises any error that a deployment would raise before its first change. Destructive changes are included, and their
+    `needs` field gives the name to add to `options.allow_destructive`.
     """
     from bevel_tui.operations.deploy.plan_diff import find_changes
 
@@ -59,21 +57,27 @@ async def changes(network: Network, options: RunOptions | None = None) -> list[C
 
 
 async def preview(network: Network, options: RunOptions | None = None) -> Preview:
-    """What a deployment would do now: its `effects` in the ledger's words, and the `changes` behind them, as in `changes`."""
+    """Return the `effects` that a deployment would have on the ledger now, and the `changes` that cause them."""
     from bevel_tui.operations.deploy.plan_diff import preview_deployment
 
     return await preview_deployment(network, None, options)
 
 
 async def preview_removal(network: Network, options: RunOptions) -> Preview:
-    """What `destroy` would do now to the organizations that remain. Raises BevelError if no consent would allow it."""
+    """Preview how `destroy` would affect the remaining organizations.
+
+    Raises BevelError if the removal would be refused even with the user's consent.
+    """
     from bevel_tui.operations.deploy import plan_diff
 
     return await plan_diff.preview_removal(network, options)
 
 
 async def compare_export(network: Network) -> list[str]:
-    """The releases of a deployed network that an export would change. Raises BevelError if its nodes would leave the ledger."""
+    """Return the releases of a deployed network that an export would change.
+
+    Raises BevelError if the export would remove the network's nodes from the ledger.
+    """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.require_members import require_members
     from bevel_tui.operations.deploy.propose import propose
@@ -85,10 +89,10 @@ async def compare_export(network: Network) -> list[str]:
 
 
 async def missing_roles(network: Network, options: RunOptions | None = None) -> Mapping[str, str]:
-    """The permissions that the user lacks for a deployment, as one YAML stream for each cluster. Clusters are only read.
+    """Return a YAML stream per cluster that grants the permissions the user is missing for a deployment.
 
-    The cluster's owner gives it to ``kubectl auth reconcile -f -``. It has the missing namespaces, the roles, and their bindings
-    to the user. Raises BevelError if a cluster cannot be used.
+    Each stream contains the missing namespaces, the roles and the user's role bindings, and the cluster's owner applies
+    it with ``kubectl auth reconcile -f -``. The clusters are not modified. Raises BevelError if a cluster is unusable.
     """
     from bevel_tui.operations.deploy.missing_roles import find_missing_roles
 
@@ -96,10 +100,9 @@ async def missing_roles(network: Network, options: RunOptions | None = None) -> 
 
 
 async def published(network: Network, places: Iterable[Place], kubeconfig: str | None = None) -> Published:
-    """Public texts from clusters, such as a CA certificate or a genesis. Missing and private ones are reported
-    instead.
+    """Read public material, such as a CA certificate or a genesis, from the clusters.
 
-    Raises BevelError if none of the clusters can be used.
+    Material that is missing or private is reported instead of returned. Raises BevelError if no cluster is usable.
     """
     from bevel_tui.clusters.public_material import read
 
@@ -109,10 +112,10 @@ async def published(network: Network, places: Iterable[Place], kubeconfig: str |
 async def private_charts(
     network: Network, options: RunOptions | None = None, *, progress: Callable[[str], None] | None = None
 ) -> Mapping[str, Mapping[str, bytes]]:
-    """The patched chart of each release in a plan, by step id: file contents by path, with dependencies.
+    """Return each release's patched chart, including dependencies, as ``{step ID: {path: content}}``.
 
-    Files that other releases create at run time are not included. Raises BevelError (chart-missing, chart-differs,
-    chart-render) like a deployment. `progress` gets sentences about downloads.
+    Files that other releases create at run time are not included. `progress` receives messages about downloads. Raises
+    the same chart errors as a deployment (chart-missing, chart-differs, chart-render).
     """
     charts = open_charts(network, options, progress)
     return {step.id: await charts.tree(step) for step in _list_releases(network)}
@@ -121,11 +124,11 @@ async def private_charts(
 async def list_images(
     network: Network, options: RunOptions | None = None, *, progress: Callable[[str], None] | None = None
 ) -> tuple[NeededImage, ...]:
-    """Every image that this operator's pods use, also those of checks, backups and renewals. No cluster is read.
+    """Return every image that this operator's pods use, including the pods for checks, backups and renewals.
 
-    Images that a deployment builds are omitted.
-    The charts are fetched and rendered. Raises BevelError (chart-missing, chart-differs, chart-render, helm-missing).
-    `progress` gets sentences about downloads.
+    Images that a deployment builds are omitted. The charts are fetched and rendered, but no cluster is contacted.
+    `progress` receives messages about downloads. Raises BevelError (chart-missing, chart-differs, chart-render,
+    helm-missing).
     """
     from bevel_tui.clusters.helm.choose_driver import choose
     from bevel_tui.network.defaults import resolve_defaults
@@ -142,14 +145,17 @@ async def list_images(
 
 
 def list_charts(network: Network) -> tuple[NeededChart, ...]:
-    """Every chart that this operator's releases use, with its source. Pure."""
+    """Return every chart that this operator's releases use, with its source. Does no I/O."""
     from bevel_tui.operations.deploy import needed_images
 
     return needed_images.list_charts(network, _list_releases(network))
 
 
 def open_charts(network: Network, options: RunOptions | None, progress: Callable[[str], None] | None) -> ReleaseCharts:
-    """The charts that real clusters would get. `progress` gets sentences about downloads. Raises BevelError(usage)."""
+    """Return the charts that a deployment to real clusters would use.
+
+    `progress` receives messages about downloads. Raises BevelError(usage).
+    """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.backends import choose_charts
 

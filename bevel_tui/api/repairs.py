@@ -1,4 +1,4 @@
-"""The repair for a finding whose object has none of its own, such as a release that is not installed."""
+"""Offer a deployment as the repair for findings that have no specific one, such as a release that is not installed."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 def add_deployment(
     actions: tuple[Action, ...], snapshot: Snapshot, finding: Finding, kubeconfig: str | None = None
 ) -> tuple[Action, ...]:
-    """The actions, with a deployment of the finding's network if they have none."""
+    """Prepend an action that deploys the finding's network, unless `actions` already includes one."""
     from bevel_tui.operations.watch.repair_actions import offer_deployment
 
     if any(action.kind == "retry-release" for action in actions):

@@ -1,4 +1,4 @@
-"""Runs on clusters: deploy, destroy, check, and renew certificates."""
+"""Start the runs that deploy, destroy or check a network, or renew its certificates."""
 
 from __future__ import annotations
 
@@ -21,13 +21,14 @@ async def deploy(
     cancel: Cancellation | None = None,
     control: RunControl | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
-    """Deploy the Network. The last event is always `run-finished` with the `exit_code`.
+    """Deploy the Network and yield events. The last event is always `run-finished`, which has the `exit_code`.
 
-    This event also reports errors of users, clusters and charts. Only a Network that cannot be planned raises
-    BevelError.
+    User, cluster and chart errors are reported in that event too. BevelError is raised only if the Network cannot be
+    planned.
 
-    After one `request` of `cancel`, running operations finish; after two, the run ends within 2 s. `control` (instead
-    of `cancel`) is for screens: pause, retry, more time, cancel with or without a rollback.
+    The first call to `cancel.request` lets running operations finish, and a second call stops the run within 2 s.
+    Screens pass `control` instead of `cancel`, which lets them pause, retry, extend a timeout, or cancel with or
+    without a rollback.
     """
     from bevel_tui.operations.deploy.entry_points import deploy as run
 
@@ -43,8 +44,10 @@ async def destroy(
     cancel: Cancellation | None = None,
     control: RunControl | None = None,
 ) -> AsyncGenerator[AnyEvent, None]:
-    """Remove the releases of the Network's plan in a safe order. Ledger data stays unless `options.purge_data` is
-    set. Events and errors as in `deploy`."""
+    """Remove the Network's releases in a safe order, retaining ledger data unless `options.purge_data` is set.
+
+    Events and errors are the same as for `deploy`.
+    """
     from bevel_tui.operations.deploy.entry_points import destroy as run
 
     async with aclosing(run(network, None, options, cancel=cancel, control=control)) as events:
@@ -55,9 +58,10 @@ async def destroy(
 async def check(
     network: Network, options: RunOptions | None = None, *, cancel: Cancellation | None = None
 ) -> AsyncGenerator[AnyEvent, None]:
-    """Run all reachability checks. The results are `check-done` events.
+    """Run all reachability checks and yield the results as `check-done` events.
 
-    Nothing is changed. If `options.vantage` is not ``here``, each cluster runs a probe pod during the checks.
+    The network is not modified. Unless `options.vantage` is ``here``, a probe pod runs in each cluster during the
+    checks.
     """
     from bevel_tui.operations.deploy.entry_points import check as run
 
@@ -74,8 +78,11 @@ async def due_renewals(
     kubeconfig: str | None = None,
     new_keys: Sequence[str] = (),
 ) -> tuple[Renewal, ...]:
-    """What `renew` would do about certificates that expire within so many seconds, and with `authorities` about those of
-    all CAs. Nothing is changed. Raises BevelError."""
+    """Return what `renew` would do for certificates that expire in the next `within` seconds, without changing
+    anything.
+
+    With `authorities`, all CA certificates are included too. Raises BevelError.
+    """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.clusters.kube.client import ApiError
     from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
@@ -96,13 +103,14 @@ async def renew(
     cancel: Cancellation | None = None,
     new_keys: Sequence[str] = (),
 ) -> AsyncGenerator[Renewal, None]:
-    """Renew the certificates of this operator's organizations that expire within so many seconds, one node at a time.
+    """Renew this operator's certificates that expire in the next `within` seconds, one node at a time.
 
-    The CA of a Fabric organization is renewed with them where less than a year and a half of it is left, and always with
-    `authorities`. Raises BevelError: lease-held, interrupted between two identities, step-failed when a node does not work
-    with its new certificates. Run again, it goes on where it stopped.
+    A Fabric organization's CA is renewed along with them if it expires in less than 18 months, or if `authorities` is
+    set. If `new_keys` lists users (``USER`` or ``ORGANIZATION/USER``), only those users get new keys, and their
+    certificates are revoked.
 
-    With `new_keys` (``USER`` or ``ORGANIZATION/USER``), only these users get new keys, and their certificates are revoked.
+    Raises BevelError: lease-held, interrupted (between two identities), or step-failed if a node does not work with its
+    new certificates. Calling this again resumes where it stopped.
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.clusters.kube.client import ApiError
@@ -120,7 +128,7 @@ async def renew(
 
 
 def prepare() -> None:
-    """Import the modules for cluster access. This takes half a second, so a program can do it on another thread."""
+    """Preload the modules for cluster access. This takes half a second, so callers may want to use another thread."""
     import importlib
 
     for name in ("bevel_tui.operations.watch.watch", "bevel_tui.clusters.kube.official_client"):

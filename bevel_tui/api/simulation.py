@@ -1,4 +1,4 @@
-"""How programs on this machine reach the addresses of simulated and local clusters."""
+"""Find the loopback routes through which this machine reaches simulated and local clusters."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ if TYPE_CHECKING:
 
 
 async def read_loopback_routes(network: Network, *, kubeconfig: str | None = None) -> Mapping[str, str]:
-    """From ``address:port`` in the simulated or local clusters of a network to ``address:port`` on loopback, as for curl's --connect-to.
+    """Map each ``address:port`` in the network's simulated or local clusters to a loopback ``address:port``.
 
-    Other clusters, and clusters that do not answer, have no routes.
+    The mapping works like curl's --connect-to. Other clusters, and clusters that do not respond, have no routes.
     """
     from bevel_tui.clusters.connect_clusters import simulation_of
     from bevel_tui.clusters.kube.client import ApiError, KubeClient

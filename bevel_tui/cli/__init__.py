@@ -1,4 +1,4 @@
-"""The command line. Each command has a module, which is imported only when it is called, so that `--help` is fast."""
+"""The command-line interface. Each command has its own module, which is imported on demand to keep `--help` fast."""
 
 from __future__ import annotations
 
@@ -25,28 +25,28 @@ cannot be used, 4 timed out, 5 deployed but not reachable, 6 plan --exit-code
 with changes pending, 7 diagnose found errors or a certificate expires soon,
 130 interrupted."""
 _MORE_HELP = (
-    ("bevel-tui help COMMAND", "the options of a command"),
-    ("bevel-tui help CODE", "the meaning of a code, such as POD-CRASH"),
-    ("bevel-tui help all", "all commands, and the exit codes"),
+    ("bevel-tui help COMMAND", "show a command's options"),
+    ("bevel-tui help CODE", "explain a code, such as POD-CRASH"),
+    ("bevel-tui help all", "list all commands and exit codes"),
 )
 
-#: options of kubectl that bevel-tui has, too
-_KUBECTL = ("--kubeconfig", "--context", "-n", "--namespace")
-#: the options whose flag differs from the name of their parameter
+#: The kubectl options that bevel-tui also supports.
+_KUBECTL_OPTIONS = ("--kubeconfig", "--context", "-n", "--namespace")
+#: Options whose flag differs from their parameter name.
 _FLAGS = {"own": "--as", "contexts": "--context", "namespaces": "--namespace"}
-#: their observation starts with the search for their network, which reads some of the same objects
+#: These commands share connections, because they reread some of the objects that were read to find the network.
 _OBSERVING_COMMANDS = ("status", "diagnose", "deploy", "plan")
 
 
 class _Commands(help_format.ClickGroup):
-    """Finds commands in `SECTIONS`, so that only the called one is imported."""
+    """A command group that looks up commands in `SECTIONS` and imports only the one being run."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        """The commands in the order of `SECTIONS`."""
+        """Return the command names in the order of `SECTIONS`."""
         return list(COMMANDS)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        """Import and return the command of this name or alias."""
+        """Import and return the command with the given name or alias."""
         cmd_name = ALIASES.get(cmd_name, cmd_name)
         if cmd_name not in (*COMMANDS, *HIDDEN):
             return None
@@ -58,11 +58,11 @@ class _Commands(help_format.ClickGroup):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """Find the command. Usage lines show its own name, even if the user typed an alias."""
+        """Resolve aliases first, so that usage lines show the command's canonical name."""
         return super().resolve_command(ctx, [ALIASES.get(args[0], args[0]), *args[1:]])
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the everyday commands. `help all` lists all, and the options, which are those of `deploy`."""
+        """List the everyday commands or, for `help all`, every command, the `deploy` options and the exit codes."""
         self.format_commands(ctx, formatter)
         if ctx.meta.get(SHOWS_ALL):
             help_format.GroupedCommand.format_options(self, ctx, formatter)
@@ -96,7 +96,7 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
     """Deploy a ledger network to Kubernetes clusters, and keep it running.
 
     \b
-    bevel-tui demo                     see it work, on simulated clusters
+    bevel-tui demo                     try it out on simulated clusters
     bevel-tui                          open the wizard
     bevel-tui deploy --preset FILE     deploy the network that FILE describes
     """
@@ -131,14 +131,14 @@ def _refuse_misplaced_options(ctx: click.Context, names: tuple[str, ...]) -> Non
 
 
 def kubectl() -> NoReturn:
-    """The console script `kubectl-bevel`, which kubectl runs as `kubectl bevel`."""
+    """Run the `kubectl-bevel` console script, which kubectl invokes for `kubectl bevel`."""
     main("kubectl bevel", move_options_behind(sys.argv[1:]))
 
 
 def move_options_behind(arguments: list[str]) -> list[str]:
-    """Move kubectl's options behind the command: kubectl allows them before it."""
+    """Move kubectl-style options to after the command, since kubectl users may put them before it."""
     place = 0
-    while place < len(arguments) and arguments[place].partition("=")[0] in _KUBECTL:
+    while place < len(arguments) and arguments[place].partition("=")[0] in _KUBECTL_OPTIONS:
         place += 1 if "=" in arguments[place] else 2
     flags = arguments[:place]
     command_arguments = arguments[place:]
@@ -148,7 +148,7 @@ def move_options_behind(arguments: list[str]) -> list[str]:
 
 
 def main(program: str | None = None, arguments: list[str] | None = None) -> NoReturn:
-    """The console script. It prints errors of the user as code, sentence and remedy."""
+    """Run the console script, printing user errors with their code, message and remedy."""
     for name in ("stdin", "stdout", "stderr"):
         if getattr(sys, name) is None:  # the parent process closed this stream
             setattr(sys, name, os.fdopen(os.open(os.devnull, os.O_RDWR), "r" if name == "stdin" else "w"))
@@ -196,10 +196,13 @@ def _show_bug(error: Exception) -> ExitCode:
 
 
 def _explain_error(error: Exception) -> BevelError | None:
-    """The error for the user, also if a cluster refused a request, for example after a login has expired. None for a bug."""
+    """Return the user-facing error for an exception, or None if the exception is a bug.
+
+    Requests that a cluster rejected, for example because a login expired, count as user errors.
+    """
     if isinstance(error, BevelError):
         return error
-    if "bevel_tui.clusters.kube.client" not in sys.modules:  # importing it takes long
+    if "bevel_tui.clusters.kube.client" not in sys.modules:  # avoid the slow import
         return None
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.clusters.kube.client import ApiError

@@ -1,4 +1,4 @@
-"""`bevel-tui adopt`: the preset of a network that others deployed, and what their clusters do not tell."""
+"""`bevel-tui adopt`: writes a preset for a network deployed by other tools, and lists the settings to fill in."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def command(
     Examples:
       bevel-tui adopt --context east --context west --file my-network.yaml
       bevel-tui check --preset my-network.yaml         test it
-      bevel-tui plan --preset my-network.yaml --diff   what would change
+      bevel-tui plan --preset my-network.yaml --diff   preview the changes
     """
     must_be_new(output, force=force)
     adopted = asyncio.run(
@@ -61,7 +61,7 @@ def command(
 
 
 def write_adopted_preset(found: Adopted, output: Path | None, kubeconfig: str | None) -> None:
-    """The preset to a file or standard output, what a person must know to standard error. Raises BevelError(USAGE)."""
+    """Write the preset to a file or stdout, and the adoption report to stderr. Raises BevelError(USAGE)."""
     from bevel_tui.operations.adopt.preset_text import preset_text
 
     write_preset(preset_text(found), output)
@@ -70,7 +70,7 @@ def write_adopted_preset(found: Adopted, output: Path | None, kubeconfig: str | 
 
 
 def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None) -> Iterator[str]:
-    """What was found, what could not be told, and what can be done now."""
+    """Yield the lines of a report on what was found, which settings are unknown, and what to do next."""
     from bevel_tui.operations.adopt.preset_text import describe_managers
     from bevel_tui.platforms.registry import platform
     from bevel_tui.records.text.shell import quoted
@@ -100,5 +100,5 @@ def _count_nodes(roles: dict[str, object]) -> str:
 
 
 def _to_singular(roles: str) -> str:
-    """The singular: notaries, orderers."""
+    """Return the singular of a role name such as "notaries" or "orderers"."""
     return f"{roles.removesuffix('ies')}y" if roles.endswith("ies") else roles.removesuffix("s")

@@ -40,7 +40,7 @@ from bevel_tui.cli.common.signals import cancel_on_signals
     type=click.Choice(["none", "snapshot", "copy"]),
     default="none",
     show_default=True,
-    help="Also save the nodes' volumes, stopping each running node for its copy. Volumes are saved as VolumeSnapshots (if the storage driver "
+    help="Also save the nodes' volumes, stopping each node while it is saved. Volumes are saved as VolumeSnapshots (if the storage driver "
     "supports them) or as encrypted copies of the files.",
 )
 @click.option(
@@ -85,24 +85,24 @@ def command(
     from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 
     if releases and volumes == "none":
-        raise click.UsageError("--release needs --volumes.")
+        raise click.UsageError("--release requires --volumes.")
     network = options.load_deployed(preset)
-    keys = read_recipients(recipients)  # a wrong key is reported before any cluster is asked
+    keys = read_recipients(recipients)  # report an invalid key before contacting any cluster
     if volumes != "none":
-        stopped_nodes = ", ".join(releases) or "each running node with volumes"
+        stopped_nodes = ", ".join(releases) or "all running nodes with volumes"
         place = f"network {network.name} in {describe_contexts(network)}"
         own_nodes = [node for node in list_stoppable_nodes(network) if node.managed]
         pauses = list_pauses(network, [node.id for node in own_nodes if not releases or node.release in releases])
-        question = f"Stop {stopped_nodes} of {place}, a few at a time, to save the volumes?"
+        question = f"Save the volumes of {place}? This stops {stopped_nodes}, a few at a time."
         confirm(question, yes=yes, details=tuple(map(str, pauses)))
-    wanted = BackupOptions(
+    backup_options = BackupOptions(
         recipients=keys, folder=folder, volumes=volumes, releases=releases, vault=vault, kubeconfig=kubeconfig
     )
 
     async def back_up() -> None:
         with cancel_on_signals() as cancel:
             await write_backups(
-                network, wanted, cancel, tell=results(colour=color).line, warn=partial(click.echo, err=True)
+                network, backup_options, cancel, tell=results(colour=color).line, warn=partial(click.echo, err=True)
             )
 
     asyncio.run(back_up())

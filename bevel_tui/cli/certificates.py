@@ -23,9 +23,9 @@ from bevel_tui.records.errors import ExitCode
 )
 @click.option(
     "--exit-code",
-    "judge",
+    "use_exit_code",
     is_flag=True,
-    help="Exit with code 7 if a certificate expires within the period of --within (default: 90d).",
+    help="Exit with code 7 if a certificate expires in the period set by --within (default: 90d).",
 )
 @options.snapshot
 @options.output("text", "json")
@@ -34,7 +34,7 @@ from bevel_tui.records.errors import ExitCode
 def command(
     preset: str | None,
     within: float | None,
-    judge: bool,
+    use_exit_code: bool,
     file: Path | None,
     output: str,
     kubeconfig: str | None,
@@ -69,6 +69,6 @@ def command(
     else:
         with paged():
             certificates.text(results(colour=color), expiry, within)
-    if judge and expiry.within(SOON if within is None else within):
+    if use_exit_code and expiry.within(SOON if within is None else within):
         return ExitCode.FINDINGS
-    return ExitCode.CLUSTER if expiry.missing and (judge or not expiry.certificates) else ExitCode.OK
+    return ExitCode.CLUSTER if expiry.missing and (use_exit_code or not expiry.certificates) else ExitCode.OK

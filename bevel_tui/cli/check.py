@@ -1,4 +1,4 @@
-"""`bevel-tui check`: tests names, gateways and the ledger."""
+"""`bevel-tui check`: tests DNS names, gateways and the ledger."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.views.state import RunView
 
-#: results of a run after which there are checks to show
-_ANSWERED = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
+#: Exit codes of runs that produced check results.
+_COMPLETED_CODES = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -49,7 +49,7 @@ _ANSWERED = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
 @click.option(
     "--fail-on-exposure",
     is_flag=True,
-    help="Fail, instead of giving a warning, if administration APIs or passwords are exposed.",
+    help="Fail instead of warning if administration APIs or passwords are exposed.",
 )
 @click.option("--watch", is_flag=True, help="Repeat the checks until you press Ctrl+C, and print any changes.")
 @click.option(
@@ -62,7 +62,7 @@ _ANSWERED = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
 @options.kubeconfig
 @options.color
 def command(preset: str | None, output: str, color: str, watch: bool, interval: float, **run_fields: Any) -> int:
-    """Test that names resolve to gateways, that gateways route to the ledger, and that the ledger works.
+    """Test that DNS names resolve to gateways, that gateways route to the ledger, and that the ledger works.
 
     Without a preset, the command checks the network in your contexts.
     Exit codes: 0 no check failed, 5 a check failed, 3 no cluster could be used.
@@ -77,7 +77,7 @@ def command(preset: str | None, output: str, color: str, watch: bool, interval: 
     """
     if watch and output == "junit":
         raise click.UsageError(
-            "--watch runs until you press Ctrl+C, so it cannot write a JUnit document: use -o text, wide or json."
+            "--watch runs until you press Ctrl+C, so it cannot write a JUnit report. Use -o text, wide or json."
         )
     network = options.load_deployed(preset, decide=False)
     run = api.RunOptions(**run_fields, journal=False)
@@ -85,13 +85,16 @@ def command(preset: str | None, output: str, color: str, watch: bool, interval: 
 
 
 async def _run_checks(network: Network, run: api.RunOptions, output: str, color: str, interval: float | None) -> int:
-    """Print the results on stdout; with an `interval`, again and again. There is no progress, because it takes seconds."""
+    """Run the checks and print the results to stdout, repeatedly if `interval` is set.
+
+    No progress is shown, because a round takes only seconds.
+    """
     with cancel_on_signals() as cancel:
         if interval is not None:
             return await _watch_checks(network, run, output, color, interval, cancel)
         view = await _run_round(network, run, cancel)
     finished = view.finished
-    if finished is None or finished.exit_code not in _ANSWERED:
+    if finished is None or finished.exit_code not in _COMPLETED_CODES:
         return _show_failure(view)
     _show_results(network, view, output, color)
     return finished.exit_code
@@ -126,14 +129,15 @@ def _show_results(network: Network, view: RunView, output: str, color: str) -> N
 async def _watch_checks(
     network: Network, run: api.RunOptions, output: str, color: str, interval: float, cancel: Cancellation
 ) -> int:
-    """Repeat the checks until Ctrl+C. Print all results once, then only changes; with JSON, one document per round.
+    """Repeat the checks until Ctrl+C, and return the exit code of the last complete round.
 
-    The exit code is that of the last complete round. A cluster that cannot be read for a while does not end the watch.
+    Text output shows all results once and then only the changes, while JSON output has one document per round. The
+    watch continues if a cluster is temporarily unreadable.
     """
     from bevel_tui.cli.output import checks
     from bevel_tui.cli.output.check_watch import CheckWatcher
 
-    watching = CheckWatcher(color, wide=output == "wide")
+    watcher = CheckWatcher(color, wide=output == "wide")
     code = int(ExitCode.OK)
     while True:
         view = await _run_round(network, run, cancel)
@@ -146,11 +150,11 @@ async def _watch_checks(
                 view.checks, network=network.name, simulated=view.simulated, exit_code=code, indent=None
             )
             sys.stdout.write(text + "\n")
-        elif code in _ANSWERED:
-            watching.round(view.checks, simulated=view.simulated)
+        elif code in _COMPLETED_CODES:
+            watcher.round(view.checks, simulated=view.simulated)
         else:
-            watching.trouble(finished.error if finished and finished.error else "bevel-tui could not run the checks.")
-        sys.stdout.flush()  # in a pipe, flush after each round
+            watcher.trouble(finished.error if finished and finished.error else "bevel-tui could not run the checks.")
+        sys.stdout.flush()  # so that a pipe receives each round immediately
         if await cancel.pause(interval):
             return code
 
@@ -163,6 +167,7 @@ def _show_failure(view: RunView) -> int:
         raise BevelError(Code.STEP_FAILED, "bevel-tui could not run the checks.")
     interrupted = finished.exit_code == ExitCode.INTERRUPTED
     message, *facts = (finished.error or "bevel-tui could not run the checks.").splitlines()
-    code = Code(finished.code) if finished.code else Code.INTERRUPTED if interrupted else Code.STEP_FAILED
+    default_code = Code.INTERRUPTED if interrupted else Code.STEP_FAILED
+    code = Code(finished.code) if finished.code else default_code
     show(BevelError(code, message, remedy=finished.remedy, details=tuple(facts)))
     return finished.exit_code

@@ -1,4 +1,4 @@
-"""`bevel-tui cleanup`: empties the cluster of a restore drill, or one that a network has moved away from."""
+"""`bevel-tui cleanup`: removes a network from a cluster after a restore drill or a move to another cluster."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from bevel_tui.records.effects import ShownEffects
     "--allow-destructive",
     metavar="NAME",
     multiple=True,
-    help="With `cluster/NAME`, empty the cluster even though it may be live.",
+    help="Pass `cluster/NAME` to empty the cluster even if it may be live.",
 )
 @options.kubeconfig
 @options.timeout
@@ -40,10 +40,10 @@ def command(
     output: str,
     color: str,
 ) -> int:
-    """Delete a network's keys, volumes and releases from one cluster: that of a restore drill, or a retired one.
+    """Delete a network's keys, volumes and releases from a retired cluster, or from one used for a restore drill.
 
-    The live network is not changed. The command runs no chart hooks, and leaves Vault, DNS records, backup
-    snapshots and the ledger's members as they are. It refuses a cluster that may be live.
+    The live network is not affected. The command runs no chart hooks, and does not touch Vault, DNS records, backup
+    snapshots or the ledger's membership. It refuses to run on a cluster that may be live.
 
     \b
     Examples:
@@ -64,14 +64,14 @@ def command(
             for line in lines:
                 TextStream(sys.stderr).line(line, hang=2)
             run_options = replace(run_options, shown=ShownEffects())
-        confirm(f"Delete network {network} from context {context}, with its keys and volumes?", yes=yes)
+        confirm(f"Delete network {network} from context {context}, including its keys and volumes?", yes=yes)
         with cancel_on_signals() as cancel:
             code, view = await show_run(clean_up(target, run_options, cancel), output, color)
         if output == "text" and code:
             write_summary(view, color, (), is_short=True)
         elif output == "text":
             printer = results(colour=color)
-            verdict = f"Network {network} is removed from context {context}. No other cluster was changed."
+            verdict = f"Network {network} was removed from context {context}. No other cluster was changed."
             printer.line(printer.sign("ok"), (verdict, "bold"))
             short_summary.write_removal_details(printer, view)
         return code

@@ -1,4 +1,7 @@
-"""`bevel-tui close`. It is a deployment, so it has the same order of nodes, the same Lease and the same repair after an interruption."""
+"""`bevel-tui close`: secures a network that was deployed with insecure defaults.
+
+It runs as a deployment, so it uses the same node order, the same Lease and the same recovery after an interruption.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,7 @@ if TYPE_CHECKING:
 
 @click.command(cls=help_format.ClickCommand)
 @options.preset
-@click.option("--dry-run", is_flag=True, help="Show the changes, and make none.")
+@click.option("--dry-run", is_flag=True, help="Show the changes without making them.")
 @options.kubeconfig
 @options.charts
 @options.timeout
@@ -52,8 +55,8 @@ def _refuse_adopted_network(network: Network) -> None:
     if all(organization.state == "existing" for organization in network.organizations if organization.managed):
         raise BevelError(
             Code.USAGE,
-            f"All of your organizations in network {network.name} are adopted, and their releases keep their values.",
-            remedy="Close them with the tool that deployed them. This command shows what is open: bevel-tui check --preset FILE",
+            f"All of your organizations in network {network.name} are adopted, so their releases' values are not changed.",
+            remedy="Close them with the tool that deployed them. To see what is exposed, run: bevel-tui check --preset FILE",
         )
 
 

@@ -1,4 +1,4 @@
-"""`bevel-tui completion`: prints the completion script of a shell."""
+"""`bevel-tui completion`: prints a shell completion script."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bevel_tui.cli.common import help_format
 @click.command(cls=help_format.ClickCommand)
 @click.argument("shell", type=click.Choice(["bash", "zsh", "fish"]))
 def command(shell: str) -> None:
-    """Print the completion script of SHELL.
+    """Print the completion script for SHELL.
 
     \b
     bash:  echo 'eval "$(bevel-tui completion bash)"' >> ~/.bashrc
@@ -21,6 +21,6 @@ def command(shell: str) -> None:
     from bevel_tui.cli import cli
 
     kind = get_completion_class(shell)
-    if kind is None:  # pragma: no cover - the choice above has none such
+    if kind is None:  # pragma: no cover - click supports all of the choices above
         raise click.UsageError(f"Completion is not available for {shell}.")
     click.echo(kind(cli, {}, "bevel-tui", "_BEVEL_TUI_COMPLETE").source())

@@ -1,4 +1,4 @@
-"""`bevel-tui connect`: writes connection material for applications. It contains a private key only on request."""
+"""`bevel-tui connect`: writes connection files for applications. A private key is included only on request."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 @click.option(
     "--identity",
     metavar="ORG[/USER]",
-    help="Also write the private key of this organization or user for the client program. Only you can read its file.",
+    help="Also write the private key of this organization or user for the client program. The file is readable only by you.",
 )
 @click.option("--force", is_flag=True, help="Overwrite existing files.")
 @options.kubeconfig
@@ -51,9 +51,10 @@ def command(
     force: bool,
     kubeconfig: str | None,
 ) -> None:
-    """Write connection files for applications: Fabric connection profiles, Ethereum addresses or the Indy genesis. For ledgers with
-    contracts, the folder also contains a client program. The files contain a private key only with --identity. Only you can read
-    files with keys or tokens.
+    """Write connection files for applications: Fabric connection profiles, Ethereum addresses or the Indy genesis.
+
+    For ledgers with contracts, the folder also contains a client program. A private key is included only with
+    --identity. Files that contain keys or tokens are readable only by you.
 
     \b
     Examples:
@@ -63,13 +64,13 @@ def command(
     preset = options.require_preset(preset)
     if identity is not None and (offline or options.chosen_format()):
         raise click.UsageError(
-            "--identity reads a key from a cluster into a file: omit --offline, -o text and -o json."
+            "--identity saves a key from a cluster, so it cannot be used with --offline, -o text or -o json."
         )
     network = options.load_network(preset, decide=False) if offline else options.load_deployed(preset)
     if network.has_undecided_domains:
         raise BevelError(
             Code.USAGE,
-            f"Network {network.name} has no addresses yet: its cluster domains are set to `auto`.",
+            f"Network {network.name} has no addresses yet because its cluster domains are set to `auto`.",
             remedy="Deploy the network first. With --offline, specify the domains: --domain CLUSTER=DOMAIN.",
         )
     form = options.chosen_format()
@@ -85,7 +86,7 @@ def command(
         click.echo(f"Applications connect to network {network.name} at:")
         click.echo("".join(f"  {line}\n" for line in addresses))
     for reason in missing:
-        click.echo(f"left out: {reason}", err=True)
+        click.echo(f"skipped: {reason}", err=True)
     click.echo(f"Wrote to {output}: {', '.join(names)}")
     if has_contracts(network) and not (offline or missing):
         click.echo(f"Run the client: cd {quoted(output)} && {find_client_command(network)}")
@@ -109,8 +110,10 @@ async def write_files(
     identity: str | None = None,
     force: bool = False,
 ) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Write the connection files to a folder. Returns their names, and reasons why something is left out. Raises
-    BevelError."""
+    """Write the connection files to a folder, and return their names and the reasons for any omissions.
+
+    Raises BevelError.
+    """
     from bevel_tui.operations.export import connection
     from bevel_tui.operations.export import files as folder
     from bevel_tui.operations.ledger.contracts import read_client_files
@@ -128,8 +131,8 @@ async def write_files(
         try:
             files |= await read_client_files(network, None, kubeconfig)
         except BevelError as error:  # the addresses are useful without access to a cluster
-            if error.code is Code.DESTRUCTIVE:  # a context leads to the wrong cluster
+            if error.code is Code.DESTRUCTIVE:  # a context points to the wrong cluster
                 raise
-            missing.append(f"files of the client program: {error.message}")
+            missing.append(f"client program files: {error.message}")
     folder.write_export(output, files, {}, force=force)
     return tuple(sorted(files)), tuple(missing)

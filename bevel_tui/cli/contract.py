@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.contracts import ContractCall, ContractResult, ContractSource
     from bevel_tui.records.events import AnyEvent
 
-#: bytes of a file with transient data
+#: Maximum size of a transient data file, in bytes.
 _MAX_TRANSIENT = 512 * 1024
 
 
@@ -36,7 +36,7 @@ _MAX_TRANSIENT = 512 * 1024
 def command() -> None:
     """Deploy your contract or chaincode to a running network, and call its functions.
 
-    Without a preset, the commands use the network in your contexts. Put -- before arguments that begin with a hyphen.
+    Without a preset, the commands use the network in your contexts. Put -- before arguments that start with a hyphen.
 
     \b
     Examples:
@@ -79,14 +79,14 @@ _call = options.options(
         "--transient",
         multiple=True,
         metavar="KEY=VALUE",
-        help="Data that the ledger does not store. KEY=@FILE reads the value from a file. Repeatable.",
+        help="Transient data, which is not stored on the ledger. KEY=@FILE reads the value from a file. Repeatable.",
     ),
     click.option(
         "--endorser",
         "endorsers",
         multiple=True,
         metavar="ORG",
-        help="An organization that endorses. Repeatable. Default: as the policy requires.",
+        help="An endorsing organization. Repeatable. Default: those that the policy requires.",
     ),
 )
 
@@ -95,10 +95,13 @@ _call = options.options(
 @click.argument("path", type=click.Path(exists=True, path_type=Path))
 @_request
 @click.option(
-    "--name", default="", metavar="NAME", help="The name for later calls. Default: the name of the folder or contract."
+    "--name", default="", metavar="NAME", help="The name to use in later calls. Default: the folder or contract name."
 )
 @click.option(
-    "--registry", default="", metavar="HOST/PATH", help="Where to push a chaincode's image. Default: as in the preset."
+    "--registry",
+    default="",
+    metavar="HOST/PATH",
+    help="Where to push a chaincode's image. Default: the preset's registry.",
 )
 @click.option(
     "--collections",
@@ -113,17 +116,16 @@ _call = options.options(
     "--address",
     default="",
     metavar="ADDRESS",
-    help="Deploy nothing. Only record the name and ABI of the contract at this address. An interface's ABI is enough.",
+    help="Record the name and ABI of the existing contract at this address instead of deploying. An interface's ABI is enough.",
 )
 @options.charts
 @options.timeout
 @options.yes
 def contract_deploy(**given: Any) -> None:
-    """Deploy a chaincode's source folder, or a contract that solc, Foundry or Hardhat has compiled.
+    """Deploy chaincode from a source folder, or a contract compiled with solc, Foundry or Hardhat.
 
-    The arguments are passed to a contract's constructor, or to a chaincode's first call. bevel-tui adds a chaincode to the
-    preset, and deploys the preset. If the
-    contract is unchanged, the command changes nothing.
+    The arguments are passed to the contract's constructor, or to the chaincode's first call. For chaincode, bevel-tui
+    adds it to the preset and then deploys the preset. If the contract is unchanged, the command does nothing.
     """
     from bevel_tui.clusters.local_networks import find_local_network
     from bevel_tui.records.contracts import ContractSource
@@ -138,7 +140,7 @@ def contract_deploy(**given: Any) -> None:
     preset_text = None
     run_fields = {name: given[name] for name in ("kubeconfig", "charts", "gateway_charts", "timeout")}
     run_options = api.RunOptions(**run_fields, left_alone=options.get_left_alone())
-    # `deploy --local` with a name deploys the stored preset, so a local network keeps the contract without a file
+    # `deploy --local NAME` deploys the stored preset, so a local network retains the contract without a file.
     if (local and options.is_name(preset, network)) or contracts.add_contract(network, source) is None:
         network = options.load_deployed(preset, decide=False)
     else:
@@ -166,7 +168,7 @@ def contract_invoke(**given: Any) -> None:
 @command.command("query")
 @_call
 def contract_query(**given: Any) -> None:
-    """Call a function without a transaction, and print only its result. The command changes nothing."""
+    """Call a function without sending a transaction, and print only its result. The ledger is not changed."""
     call = _read_call(given)
     network = options.load_deployed(given["preset"])
     result = asyncio.run(contracts.query_contract(network, call, kubeconfig=given["kubeconfig"]))
@@ -174,7 +176,7 @@ def contract_query(**given: Any) -> None:
 
 
 def _read_request(given: dict[str, Any]) -> dict[str, Any]:
-    """The fields of `ContractRequest`."""
+    """Build the fields of `ContractRequest` from the command's options."""
     from pydantic import ValidationError
 
     from bevel_tui.records.fields import SecretRef
@@ -187,10 +189,8 @@ def _read_request(given: dict[str, Any]) -> dict[str, Any]:
             )
         try:
             key = SecretRef(env=given["key_env"], file=given["key_file"])
-        except ValidationError:  # its text would repeat a key that was given instead of a name
-            raise click.UsageError(
-                "Specify either the name of a variable with --key-env, or a file with --key-file."
-            ) from None
+        except ValidationError:  # its message would reveal a key passed in place of a name
+            raise click.UsageError("Specify either a variable name with --key-env or a file with --key-file.") from None
     return {"key": key, **{name: given[name] for name in ("arguments", "organization", "channel", "value")}}
 
 
@@ -214,7 +214,7 @@ def _read_transient(entry: str) -> tuple[str, bytes]:
 
     key, separator, value = entry.partition("=")
     if not (key and separator):
-        raise click.UsageError("--transient needs KEY=VALUE or KEY=@FILE.")
+        raise click.UsageError("--transient requires KEY=VALUE or KEY=@FILE.")
     if not value.startswith("@"):
         return key, value.encode(errors="surrogateescape")
     try:
@@ -225,7 +225,7 @@ def _read_transient(entry: str) -> tuple[str, bytes]:
 
 
 def _edit_preset(preset: str, source: ContractSource) -> str | None:
-    """The text of the preset with the contract; None if it has the contract already. Raises BevelError."""
+    """Return the preset's text with the contract added, or None if it is already there. Raises BevelError."""
     from ruamel.yaml.error import YAMLError
 
     from bevel_tui.cli.common.deployed_network import write_show_command
@@ -254,9 +254,9 @@ def _edit_preset(preset: str, source: ContractSource) -> str | None:
 
 
 def _confirm_run(network: Network, source: ContractSource, run_options: api.RunOptions, yes: bool) -> api.RunOptions:
-    """Ask if the run does more than the user has named: a first deployment, or other edits of the preset.
+    """Ask for confirmation if deploying the contract would also deploy the network or apply other preset edits.
 
-    Returns the options for a run that does no more than the user has seen. Raises BevelError.
+    Returns options that limit the run to the changes that the user has seen. Raises BevelError.
     """
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.network.context_option import has_edits
@@ -273,12 +273,12 @@ def _confirm_run(network: Network, source: ContractSource, run_options: api.RunO
     wanted = contracts.add_contract(network, source, source.preset_folder) or network
     if not source.arguments:
         _confirm_repeated_call(wanted, run_options)
-    with suppress(BevelError):  # the contract may need what only the preset has, such as its channel
+    with suppress(BevelError):  # the contract may depend on undeployed edits, such as its channel
         deployed = contracts.add_contract(deployed, source, source.preset_folder) or deployed
     if not can_ask() or not has_edits(wanted, deployed, suspects_folders=True):
         return run_options
     question = (
-        f"The preset has other changes, too. Deploy them to network {network.name} in {describe_contexts(network)}?"
+        f"The preset also has other changes. Deploy them to network {network.name} in {describe_contexts(network)}?"
     )
     return asyncio.run(confirm_effects(question, wanted, run_options))
 
@@ -301,9 +301,9 @@ async def _deploy_contract(
         if code and given["output"] == "text":
             write_summary(view, given["color"], ())
 
-    # no run reacts to a cancellation, so Ctrl+C must end the command
+    # There is no run to handle a cancellation here, so Ctrl+C must exit the command.
     if contracts.add_contract(network, source) is None:
-        # only a run obeys `left_alone`; a transaction would be sent by the first managed organization
+        # Only runs honor `left_alone`. A transaction would be sent by the first managed organization.
         senders = set(managed_organizations(network)).difference(run_options.left_alone)
         return await contracts.deploy_contract(seen_by(network, senders), source, run_options)
     with cancel_on_signals() as cancel:

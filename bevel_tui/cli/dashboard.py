@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.session import Setup
 
 
-#: seconds between two rounds of reachability checks
+#: Interval between rounds of reachability checks, in seconds.
 PROBE = 30.0
 
 
@@ -41,10 +41,10 @@ PROBE = 30.0
 )
 @click.option("--no-probe", is_flag=True, help="Run reachability checks only when you press r.")
 def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: float, no_probe: bool) -> int:
-    """Watch and repair networks in a full-screen dashboard. Without a preset or context, the dashboard shows all networks in your
-    contexts.
+    """Watch and repair networks in a full-screen dashboard.
 
-    Nothing changes until you choose an action and confirm it.
+    Without a preset or context, the dashboard shows all networks in your contexts. Nothing changes until you choose an
+    action and confirm it.
 
     \b
     Examples:
@@ -60,13 +60,13 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
     shrink_tls_buffers()
     network = options.load_deployed(preset) if preset is not None else None
     contexts = () if network is not None else options.named_contexts()
-    every = None if no_probe else probe
+    probe_interval = None if no_probe else probe
     namespaces = options.named_namespaces()
     watching = api.watch(
         networks=[network] if network is not None else [],
         contexts=contexts,
         kubeconfig=kubeconfig,
-        probe=every,
+        probe=probe_interval,
         namespaces=namespaces,
     )
     from bevel_tui.ui.app import BevelApp
@@ -79,7 +79,7 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
             readonly=readonly,
             preset=None if options.get_found_network() else preset,
             network=network.name if network is not None else None,
-            probe=every,
+            probe=probe_interval,
             contexts=contexts,
             namespaces=namespaces,
         )
@@ -99,11 +99,12 @@ def build_screen(
     namespaces: tuple[str, ...] = (),
     setup: Setup | None = None,
 ) -> DashboardScreen:
-    """The first screen of a dashboard.
+    """Build the dashboard's first screen.
 
-    `contexts` and `namespaces`: where to look for networks that others deployed. Default: in all contexts that answer.
-    `rehearsal`: the clusters are simulated and end with this program. `preset` is the deployed preset.
-    `network`: show only this one. `setup`: the state of the wizard, if the dashboard was opened from it.
+    `contexts` and `namespaces` limit the search for networks deployed by other tools, which by default covers all
+    reachable contexts. `rehearsal` means that the clusters are simulated and stop when this process exits. `preset` is
+    the deployed preset, and `network` restricts the dashboard to one network. `setup` is the wizard's state, if the
+    dashboard was opened from the wizard.
     """
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.connect import write_files
@@ -127,7 +128,7 @@ def build_screen(
         setup.run_settings = {} if rehearsal else read_run_settings()
     make_options = partial(setup.make_options, kubeconfig=kubeconfig)
 
-    #: by network, the effects of the last preview. The run that follows it may have no others
+    #: The effects of each network's last preview. The next run is limited to these effects.
     shown: dict[str, ShownEffects | None] = {}
 
     def retry(name: str) -> None:
@@ -161,7 +162,7 @@ def build_screen(
 
     async def connect(network: Network, folder: Path) -> list[str]:
         names, missing = await write_files(network, folder, kubeconfig)
-        return [f"{', '.join(names)} in {folder}", *(f"Left out: {reason}" for reason in missing)]
+        return [f"{', '.join(names)} in {folder}", *(f"Skipped: {reason}" for reason in missing)]
 
     async def test_paths(network: Network) -> list[CheckResult]:
         options = make_options(journal=False, vantage="clusters")

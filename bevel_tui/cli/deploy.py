@@ -1,6 +1,6 @@
-"""`bevel-tui deploy`.
+"""`bevel-tui deploy`: deploys a network, or applies the changes in its preset.
 
-Simulated clusters run in a child process, so that a deployment treats them like any others.
+Simulated clusters run in a child process, so a deployment treats them like any other cluster.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ def command(preset: str | None, **given: Any) -> int:
 
 
 class DeployArguments(NamedTuple):
-    """The options of `bevel-tui deploy` that are no fields of `RunOptions`."""
+    """The options of `bevel-tui deploy` that are not part of `RunOptions`."""
 
     sandbox: bool
     yes: bool
@@ -70,12 +70,15 @@ class DeployArguments(NamedTuple):
 
     @property
     def needs_consent(self) -> bool:
-        """Whether the command asks before it changes clusters."""
+        """Whether the command must ask for confirmation before it changes clusters."""
         return not (self.sandbox or self.local or self.yes)
 
 
 def deploy(preset: str, **given: Any) -> int:
-    """Deploy, with the fields of `DeployArguments` and `RunOptions`. Raises BevelError for errors before the run starts."""
+    """Deploy a preset and return the exit code. `given` holds the fields of `DeployArguments` and `RunOptions`.
+
+    Raises BevelError for errors that occur before the run starts.
+    """
     shrink_tls_buffers()
     options = DeployArguments(*map(given.pop, DeployArguments._fields))
     return asyncio.run(_run_deployment(preset, options, api.RunOptions(**given)))
@@ -88,11 +91,11 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
     _refuse_conflicting_options(options)
     network = shared.load_network(preset, decide=False, local=options.local)
     preset_file = preset if shared.get_found_network() is None else None
-    refuse_invalid_preset(network)  # before clusters, screens or events start
+    refuse_invalid_preset(network)  # fail before starting any cluster, screen or event stream
     for source in (given_options.charts, given_options.gateway_charts):
-        _must_exist(source)
+        _require_chart_source(source)
     start_clusters = partial(_start_local_clusters, preset) if is_local(network) and not options.sandbox else None
-    # a question needs running clusters, and JSON lines begin with run-started
+    # Start the clusters first if a prompt needs them, or if the output is JSONL, which must start with run-started.
     if start_clusters is not None and (options.needs_consent or options.output == "jsonl"):
         network = await start_clusters(network, None)
         start_clusters = None
@@ -114,7 +117,7 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
                 run_options = replace(run_options, kubeconfig=kubeconfig)
                 events = _deploy_in_started_clusters(network, run_options, cancel, start_clusters)
                 code, view = await show_run(events, options.output, options.color)
-    if options.output == "jsonl":  # JSON lines describe one run
+    if options.output == "jsonl":  # JSONL output covers exactly one run
         return code
     if needs_new_consent(view):
         return await _run_deployment(preset, options, given_options)
@@ -130,12 +133,15 @@ async def _deploy_on_screen(
     run_options: api.RunOptions,
     start_clusters: StartClusters | None,
 ) -> tuple[int, RunView]:
-    """Show the run on a screen. Simulated clusters stay until the user leaves it. Raises BevelError."""
+    """Show the run in the full-screen interface. Simulated clusters keep running until the user exits it.
+
+    Raises BevelError.
+    """
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
 
-    end_observation()  # the screens stay open, and must not show what the search for the network has cached
+    end_observation()  # the screens are long-lived, so they must not show data cached by the network lookup
     deployment = Deployment(
         network=network,
         options=run_options,
@@ -154,7 +160,7 @@ async def _deploy_on_screen(
 async def _deploy_in_started_clusters(
     network: Network, run_options: api.RunOptions, cancel: Cancellation, start_clusters: StartClusters | None
 ) -> AsyncIterator[AnyEvent]:
-    """The events of a deployment, after those of starting its clusters."""
+    """Start the clusters if necessary, then deploy, yielding the events of both phases."""
     from bevel_tui.views.deployment.preparation import Preparation
 
     if start_clusters is not None:
@@ -168,9 +174,10 @@ async def _deploy_in_started_clusters(
 
 
 async def _start_local_clusters(preset: str, network: Network, emit: Callable[[AnyEvent], None] | None) -> Network:
-    """Create or start the clusters, and return the network to deploy. Raises BevelError.
+    """Create or start the local clusters, and return the network to deploy. Raises BevelError.
 
-    A name cannot have edits, so it stands for the preset that the clusters store, with what other commands have added.
+    If `preset` is a name rather than a file, it cannot have edits. The preset stored in the clusters is then used,
+    including anything that other commands have added to it.
     """
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.output.text_stream import TextStream
@@ -225,7 +232,7 @@ def _write_result(
 async def _open_clusters(
     network: Network, options: DeployArguments, kubeconfig: str | None
 ) -> AsyncIterator[tuple[Network, str | None]]:
-    """Yield the Network and the kubeconfig: the given ones, or those of simulated clusters that end with the context."""
+    """Yield the Network and kubeconfig to deploy with. With --sandbox, simulated clusters run until the block exits."""
     if not options.sandbox:
         yield network, kubeconfig
         return
@@ -235,8 +242,8 @@ async def _open_clusters(
         yield simulated
 
 
-def _must_exist(charts: str | None) -> None:
-    """Report a chart source that does not exist before any cluster is asked. Raises BevelError."""
+def _require_chart_source(charts: str | None) -> None:
+    """Raise BevelError if a local chart source does not exist, so that the error comes before any cluster request."""
     if not charts:
         return
     from bevel_tui.clusters.helm.chart_sources import parse

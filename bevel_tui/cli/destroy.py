@@ -33,15 +33,16 @@ if TYPE_CHECKING:
     "--allow-destructive",
     metavar="NAME",
     multiple=True,
-    help="With `quorum`, allow a purge that stops the ledger of the remaining organizations for good.",
+    help="Pass `quorum` to allow a purge that permanently stops the ledger for the remaining organizations.",
 )
 @options.forget
 @options.timeout
 @options.yes
-@options.output("text", "wide", "jsonl", text="wide: also the duration, the critical path and the slowest steps.")
+@options.output("text", "wide", "jsonl", text="wide: also show the duration, the critical path and the slowest steps.")
 @options.color
 def command(preset: str | None, yes: bool, output: str, color: str, **run_fields: Any) -> int:
-    """Uninstall a network's nodes. Without --purge-data, its volumes and keys are kept, and `deploy` resumes it.
+    """Uninstall a network's nodes. Without --purge-data, the volumes and keys are retained, so `deploy` can resume the
+    network.
 
     \b
     Examples:
@@ -50,7 +51,7 @@ def command(preset: str | None, yes: bool, output: str, color: str, **run_fields
     """
     name = options.require_preset(preset)
     if yes:
-        _refuse_guess(is_named=preset is not None)
+        _require_unambiguous_network(is_named=preset is not None)
     network = options.load_network(name, decide=False)
     run_options = api.RunOptions(**run_fields)
 
@@ -62,7 +63,7 @@ def command(preset: str | None, yes: bool, output: str, color: str, **run_fields
 
     code, view = asyncio.run(run())
     if output != "jsonl":
-        steps = _list_next_steps(view, _name_target(network, name, run_options.kubeconfig))
+        steps = _list_next_steps(view, _format_target(network, name, run_options.kubeconfig))
         _write_result(view, color, steps, is_wide=output == "wide")
     return code
 
@@ -81,45 +82,50 @@ def _write_result(view: RunView, color: str, steps: Sequence[NextStep], *, is_wi
     write_removal_details(printer, view, steps)
 
 
-def _refuse_guess(*, is_named: bool) -> None:
-    """Check that the command line leaves no doubt about the network, because nobody reads a question. Raises BevelError."""
+def _require_unambiguous_network(*, is_named: bool) -> None:
+    """Raise BevelError unless the arguments identify the network unambiguously, since --yes skips the prompt."""
     deployed = options.get_found_network()
     if deployed is None or (is_named and not deployed.unread):
         return
     name = deployed.network.name
     context = quoted(deployed.found.contexts[0])
-    remedy = f"If you mean network {name}, add its name: bevel-tui destroy {name}"
+    remedy = f"If you mean network {name}, specify its name: bevel-tui destroy {name}"
     if deployed.unread:
         remedy = f"If you mean network {name}, add: {'' if is_named else name + ' '}--context {context}"
     raise BevelError(
         Code.USAGE,
-        f"With --yes, destroy needs the network's {'context' if is_named else 'name'}.",
-        details=tuple(f"context {unread} cannot be read, and may have another network" for unread in deployed.unread),
+        f"With --yes, destroy requires the network's {'context' if is_named else 'name'}.",
+        details=tuple(f"context {unread} cannot be read and may contain another network" for unread in deployed.unread),
         remedy=remedy,
     )
 
 
-def _name_target(network: Network, preset: str, kubeconfig: str | None) -> str:
-    """The arguments with which a later command reaches this network."""
-    # with a file, --as would make the next deployment forget the other organizations of this operator
-    has_own_way = options.repeat_options(kubeconfig, with_own=False) or any(
+def _format_target(network: Network, preset: str, kubeconfig: str | None) -> str:
+    """Return the arguments that select this network in a follow-up command."""
+    # With a preset file, --as would make the next deployment drop this operator's other organizations.
+    needs_connection_options = options.repeat_options(kubeconfig, with_own=False) or any(
         cluster.kubeconfig for cluster in network.clusters
     )
-    needs_file = options.get_found_network() is None and has_own_way
+    needs_file = options.get_found_network() is None and needs_connection_options
     target = f"--preset {quoted(preset)}" if needs_file else network.name
     return target + options.repeat_options(kubeconfig)
 
 
 async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api.RunOptions:
-    """Show what is deleted and what the others lose, ask, and return the options for a run that does no more. Raises BevelError."""
+    """Show what will be deleted and how that affects other organizations, then ask for confirmation.
+
+    Returns options that limit the run to the confirmed effects. Raises BevelError.
+    """
     from bevel_tui.clusters.local_networks import is_local
 
-    # local clusters may be stopped, and are then deleted as a whole
+    # Local clusters may be stopped, and in this case they are deleted entirely, so there is no preview.
     is_whole_and_local = is_local(network) and all(organization.managed for organization in network.organizations)
     if can_ask() and not is_whole_and_local:
         run_options = await _show_losses(network, run_options)
     places = "local clusters" if is_local(network) else "namespaces"
-    loss = f"its ledger data, keys and {places} WILL BE DELETED" if run_options.purge_data else "ledger data stays"
+    loss = (
+        f"its ledger data, keys and {places} WILL BE DELETED" if run_options.purge_data else "ledger data is retained"
+    )
     confirm(f"Remove network {network.name} from {describe_contexts(network)} ({loss})?", yes=False)
     return run_options
 
@@ -132,7 +138,7 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
     preview = await preview_removal(network, run_options)
     needed = [change for change in preview.changes if change.needs]
     if needed:
-        message = "The purge would stop the ledger of the other organizations for good."
+        message = "The purge would permanently stop the ledger for the other organizations."
         raise BevelError(
             Code.DESTRUCTIVE, message, details=tuple(change.cause for change in needed), remedy=needed[0].remedy
         )
@@ -144,7 +150,7 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
 
 
 def _list_next_steps(view: RunView, flags: str) -> tuple[NextStep, ...]:
-    """The commands for what the removal has left."""
+    """Return the commands to resume or purge the network, if its data was retained."""
     from bevel_tui.records.events import DATA_KEPT
     from bevel_tui.views.next_steps import NextStep
 

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 @click.option("--no-checks", is_flag=True, help="Skip the reachability checks. Read only objects, events and logs.")
 @options.output(
     *("text", "wide", "json", "prompt"),
-    text="wide: with the evidence and the consequences. prompt: the findings, with secrets masked, as text to paste into an AI assistant.",
+    text="wide: include evidence and consequences. prompt: print the findings, with secrets masked, for pasting into an AI assistant.",
 )
 @options.kubeconfig
 @options.color
@@ -58,7 +58,7 @@ def command(
     Examples:
       bevel-tui diagnose                         networks in all contexts
       bevel-tui diagnose my-network -o json
-      bevel-tui diagnose --save now.json         to read it on another machine
+      bevel-tui diagnose --save now.json         save for another machine
     """
     from bevel_tui.cli.output import status
     from bevel_tui.cli.output.choose_renderer import results
@@ -91,8 +91,10 @@ def command(
 def get_snapshot(
     file: Path | None, preset: str | None, kubeconfig: str | None, *, probe: bool
 ) -> tuple[Snapshot, str | None]:
-    """The snapshot from a file, or a new one, and the name of the preset's network. Raises BevelError, or UsageError if
-    both are given."""
+    """Load a snapshot from `file` or take a new one, and return it with the name of the preset's network, if any.
+
+    Raises BevelError, or UsageError if both a file and a preset are given.
+    """
     from bevel_tui.cli.common.status_preview import open_preview
 
     networks, contexts, namespaces = options.choose_scope(file, preset)
@@ -146,8 +148,8 @@ def _print_json(snapshot: Snapshot, diagnosis: Diagnosis) -> None:
 
 
 def exit_code(snapshot: Snapshot, diagnosis: Diagnosis) -> ExitCode:
-    """3 if no cluster could be used, 7 if there are errors, else 0."""
+    """Return exit code 3 if no cluster was usable, 7 if any finding is an error, and 0 otherwise."""
     if snapshot.clusters and all(cluster.access.state != "ok" for cluster in snapshot.clusters):
         return ExitCode.CLUSTER
-    wrong = any(finding.severity == "error" for finding in diagnosis.findings)
-    return ExitCode.FINDINGS if wrong else ExitCode.OK
+    has_errors = any(finding.severity == "error" for finding in diagnosis.findings)
+    return ExitCode.FINDINGS if has_errors else ExitCode.OK

@@ -15,7 +15,7 @@ from bevel_tui.records.errors import ExitCode
 if TYPE_CHECKING:
     from bevel_tui.reachability.dns.record_formats import Form
 
-#: a copy of `api.dns_forms`, which would import too much; a test compares the two
+#: A copy of `api.dns_forms`, which is too slow to import here. A test keeps the two in sync.
 FORMS = ("table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate", "terraform")
 PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 
@@ -28,7 +28,7 @@ PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 @click.option(
     "--provider",
     type=click.Choice(PROVIDERS),
-    help="The cloud for -o terraform. Default: the one that hosts the zone, or else that of the cluster.",
+    help="Cloud provider for -o terraform. Default: the zone's provider, or else the cluster's.",
 )
 @options.kubeconfig
 @options.color
@@ -43,7 +43,7 @@ def command(
 ) -> int:
     """Show the DNS records to create, in your DNS provider's format.
 
-    The table also shows the current answer from each name server. The exit code is 5 if a domain does not resolve to
+    The table also shows the current response from each name server. The exit code is 5 if a domain does not resolve to
     its gateway.
 
     \b

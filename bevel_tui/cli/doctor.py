@@ -1,4 +1,4 @@
-"""`bevel-tui doctor`: tests whether this machine can deploy, and prints the roles that its user lacks."""
+"""`bevel-tui doctor`: checks whether this machine can deploy, and prints the roles that the user is missing."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def command(
     """Check this machine's setup: versions, Helm, the kubeconfig and its plugins, the terminal, DNS and the charts.
 
     The command checks the charts that --preset needs, or all of Bevel's charts, and downloads them to the cache if necessary.
-    With --preset, it also checks your permissions in the clusters, and tries the planned pods against their policies and
+    With --preset, it also checks your permissions in the clusters, and tests the planned pods against their policies and
     quotas with a dry run. It changes nothing else. The exit code is 1 if there is a problem to fix.
 
     \b
@@ -77,7 +77,7 @@ def command(
 
 
 def print_missing_roles(preset: str | None, cluster: str, kubeconfig: str | None) -> int:
-    """Print namespaces, roles and bindings that the cluster's owner can apply. Raises BevelError."""
+    """Print the missing namespaces, roles and bindings for the cluster's owner to apply. Raises BevelError."""
     network = options.load_network(preset, decide=False)
     names = [network_cluster.name for network_cluster in network.clusters]
     if cluster not in names:
@@ -91,7 +91,7 @@ def print_missing_roles(preset: str | None, cluster: str, kubeconfig: str | None
 
 
 def _check_settings() -> Answer:
-    """The state of the settings file."""
+    """Check that the settings file is valid."""
     from bevel_tui import locations, settings
 
     path = locations.settings_file()

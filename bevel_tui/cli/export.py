@@ -1,4 +1,4 @@
-"""`bevel-tui export`: converts a preset for use with other tools. Settings that a format lacks are listed on stderr."""
+"""`bevel-tui export`: converts a preset for use with other tools, and lists unsupported settings on stderr."""
 
 from __future__ import annotations
 
@@ -107,7 +107,7 @@ def _refuse_adopted_organizations(network: Network) -> None:
 
 
 def _keep_versions(network: Network, form: str) -> Network:
-    """Resolve a preset without `defaults` as a running network, because the files may replace those of an earlier export."""
+    """Treat a preset without `defaults` as a running network, because the files may replace an earlier export."""
     from bevel_tui.network.defaults import assume_running
     from bevel_tui.platforms.common.service_names import is_naming_omitted
     from bevel_tui.platforms.registry import platform
@@ -131,20 +131,23 @@ def _keep_versions(network: Network, form: str) -> Network:
 
 
 def _compare_with_clusters() -> None:
-    """Warn of what the files would change in a network that was found by its name. Raises BevelError if they would break it."""
+    """If the network was found in the clusters, warn about the releases that the exported files would change.
+
+    Raises BevelError if the files would break the network.
+    """
     from bevel_tui.api.previews import compare_export
 
     deployed = options.get_found_network()
     if deployed is not None and (names := asyncio.run(compare_export(deployed.network))):
         click.echo(
-            "warning: the files describe a new network with this preset, not what has changed since its first deployment. "
-            f"These releases run with other values, or are missing: {join_names(names, most=4)}.",
+            "warning: the files describe this preset as a new network, ignoring changes since its first deployment. "
+            f"These releases have different values or are missing: {join_names(names, most=4)}.",
             err=True,
         )
 
 
 def _refuse_source_folders(network: Network) -> None:
-    """Raises BevelError(usage) if the files would name an image that only a deployment builds."""
+    """Raise BevelError(usage) if the exported files would refer to an image that only a deployment builds."""
     from bevel_tui.platforms.registry import platform
 
     sources = platform(network.platform.type).sources()
@@ -152,27 +155,27 @@ def _refuse_source_folders(network: Network) -> None:
     if builds:
         raise BevelError(
             Code.USAGE,
-            f"An export builds no image, but {builds[0].subject} names a source folder.",
-            remedy="Build and push the image in your pipeline. In the chaincode, replace `source` and `registry` by "
+            f"An export does not build images, but {builds[0].subject} uses a source folder.",
+            remedy="Build and push the image in your pipeline. In the chaincode, replace `source` and `registry` with "
             "`external: {image: IMAGE}`. See docs/chaincode.md#your-own-image.",
         )
 
 
 def _require_domains(network: Network) -> None:
-    """Raises BevelError(usage) if host names are not decided: the files of an export contain them."""
+    """Raise BevelError(usage) if a domain is still `auto`, because the exported files contain hostnames."""
     undecided = [cluster.name for cluster in network.clusters if address_names.is_placeholder(cluster.domain)]
     if undecided:
         domain = address_names.make_domain("203.0.113.10", network.dns.service)
         raise BevelError(
             Code.USAGE,
-            f"The exported files contain host names, but the domain for cluster {', '.join(undecided)} is set to `auto`.",
+            f"The exported files contain hostnames, but the domain for cluster {', '.join(undecided)} is set to `auto`.",
             remedy=f"Add --domain {undecided[0]}={domain} with the gateway's current or planned address, or specify your "
             "own domain.",
         )
 
 
 def write_alert_rules(network: Network, output: Path, *, force: bool) -> None:
-    """Write the alert rules, a file for each cluster."""
+    """Write one alert rule file for each cluster."""
     from bevel_tui.operations.export.files import write_export
     from bevel_tui.operations.export.prometheus_files import render_rule_files
     from bevel_tui.operations.export.releases import ExportPlan
@@ -187,7 +190,7 @@ def write_alert_rules(network: Network, output: Path, *, force: bool) -> None:
 def write_engine_folder(
     network: Network, output: Path, target: ExportTarget, sources: api.RunOptions, *, force: bool
 ) -> None:
-    """Write a folder for a GitOps engine, with the charts."""
+    """Write a folder for a GitOps engine, including the charts."""
     from bevel_tui.operations.export import files
     from bevel_tui.operations.export.releases import ExportPlan, release_folder
 
@@ -201,7 +204,7 @@ def write_engine_folder(
 
 
 def write_network_yaml(network: Network, output: Path | None, *, force: bool) -> None:
-    """Write the file for Bevel's playbooks."""
+    """Write a network.yaml for Bevel's playbooks."""
     from bevel_tui.records.preset_problem import format_path
 
     must_be_new(output, force=force)

@@ -80,7 +80,7 @@ def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path |
     "--allow-destructive",
     metavar="genesis",
     multiple=True,
-    help="Accept a genesis that differs from the one that you imported before.",
+    help="Accept a genesis that differs from the one you imported earlier.",
 )
 @options.kubeconfig
 def import_bundle(
@@ -127,8 +127,8 @@ def _describe_bundle(bundle: Bundle, *, values: bool = False) -> list[str]:
     from bevel_tui.records.preset_problem import printable
 
     lines = [
-        f"Bundle of network {printable(bundle.network)} ({printable(bundle.platform)})",
-        f"  from {printable(', '.join(bundle.senders))} for {printable(', '.join(bundle.receivers))}, created "
+        f"Bundle for network {printable(bundle.network)} ({printable(bundle.platform)})",
+        f"  from {printable(', '.join(bundle.senders))} to {printable(', '.join(bundle.receivers))}, created "
         f"{bundle.created:%Y-%m-%d %H:%M:%S} UTC",
     ]
     for item in bundle.items:

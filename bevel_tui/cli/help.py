@@ -1,4 +1,4 @@
-"""`bevel-tui help [COMMAND | CODE]`: the text of `--help`, or the explanation of a code."""
+"""`bevel-tui help [COMMAND | CODE]`: shows a command's help, or explains a code."""
 
 from __future__ import annotations
 
@@ -43,20 +43,20 @@ def _find_command(context: click.Context, name: str) -> tuple[str | None, click.
 
 
 def _explain_code(code: str) -> str:
-    """What a code means and what to do, as Markdown. Upper and lower case are equal. Raises BevelError(USAGE)."""
+    """Return a Markdown explanation of a code and its remedy. The lookup ignores case. Raises BevelError(USAGE)."""
     text = _explain_diagnosis(code.upper()) or _explain_check(code.lower()) or _explain_error(code.lower())
     if text is None:
         similar_codes = " or ".join(_list_similar_codes(code))
         raise BevelError(
             Code.USAGE,
             f"There is no command or code named {code!r}.",
-            remedy=f"Did you mean {similar_codes}?" if similar_codes else "bevel-tui help all lists the commands.",
+            remedy=f"Did you mean {similar_codes}?" if similar_codes else "To list the commands: bevel-tui help all",
         )
     return text
 
 
 def _list_similar_codes(code: str) -> list[str]:
-    """Known codes that resemble this one."""
+    """Return up to three known codes that resemble `code`."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
     from bevel_tui.reachability.catalogue import KINDS
 

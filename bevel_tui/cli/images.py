@@ -29,10 +29,10 @@ _COPY = {"skopeo": "skopeo copy --all docker://{source} docker://{target}", "cra
 )
 @options.charts
 def command(preset: str | None, output: str, charts: str | None, gateway_charts: str | None) -> None:
-    """List every image and chart that a preset needs, including those of hooks, gateways, checks and backups.
+    """List every image and chart that a preset needs, including those for hooks, gateways, checks and backups.
 
-    Each line has an image, followed by its name in the mirror if the preset has `pods.mirror`. Lines that begin with #
-    name the charts. The command renders the charts and uses no cluster.
+    Each line shows an image, followed by its name in the mirror if the preset sets `pods.mirror`. Charts are listed on
+    lines that start with #. The command renders the charts but does not contact any cluster.
 
     \b
     Examples:
@@ -52,7 +52,7 @@ def command(preset: str | None, output: str, charts: str | None, gateway_charts:
     elif output == "text":
         click.echo("\n".join(_list_lines(images, needed_charts)))
     else:
-        click.echo("\n".join(_write_script(_COPY[output], images, needed_charts)))
+        click.echo("\n".join(_build_script(_COPY[output], images, needed_charts)))
     if network.defaults is None:
         click.echo(
             f"note: this list is for a new network. For a running one, set its `platform.version` and `defaults` "
@@ -68,8 +68,11 @@ def _list_lines(images: Sequence[NeededImage], charts: Sequence[NeededChart]) ->
         yield f"# chart {chart.name} {chart.version} from {chart.source}"
 
 
-def _write_script(copy: str, images: Sequence[NeededImage], charts: Sequence[NeededChart]) -> list[str]:
-    """Raises BevelError(USAGE) if no image has a mirror."""
+def _build_script(copy: str, images: Sequence[NeededImage], charts: Sequence[NeededChart]) -> list[str]:
+    """Return the lines of a script that copies the images and downloads the charts.
+
+    Raises BevelError(USAGE) if no image has a mirror.
+    """
     lines = [
         copy.format(source=quoted(image.source), target=quoted(image.target))
         for image in images
@@ -81,13 +84,13 @@ def _write_script(copy: str, images: Sequence[NeededImage], charts: Sequence[Nee
             "The preset has no mirror to copy the images to.",
             remedy="Add `pods: {mirror: registry.example.com/ledger}` to the preset.",
         )
-    lines += [command for chart in charts if (command := _write_download(chart))]
+    lines += [command for chart in charts if (command := _format_download_command(chart))]
     folders = ["mkdir -p charts"] if any(line.startswith("helm") for line in lines) else []
     return ["#!/bin/sh", "set -e", *folders, *dict.fromkeys(lines)]
 
 
-def _write_download(chart: NeededChart) -> str:
-    """The command that downloads a chart. Empty for a local one."""
+def _format_download_command(chart: NeededChart) -> str:
+    """Return the command that downloads a chart, or "" for a local chart."""
     from bevel_tui.clusters.helm.chart_archive import is_archive_url
 
     source = quoted(chart.source)

@@ -1,4 +1,4 @@
-"""`bevel-tui import`: converts a network.yaml of Bevel to a preset. Notes go to stderr."""
+"""`bevel-tui import`: converts a Bevel network.yaml to a preset, and prints notes on stderr."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def command(file: Path, existing: bool, kubeconfig: str | None, **given: Any) ->
 def describe_running(
     file: Path, contexts: dict[str, str], name: str | None, output: Path | None, kubeconfig: str | None, *, force: bool
 ) -> None:
-    """`bevel-tui import --existing`. Raises BevelError."""
+    """Write a preset for the running network that a network.yaml refers to (`--existing`). Raises BevelError."""
     from bevel_tui.cli.adopt import write_adopted_preset
     from bevel_tui.network.bevel_yaml.contexts_and_namespaces import read_places
     from bevel_tui.network.load import read_text
@@ -79,16 +79,16 @@ def describe_running(
     adopted = asyncio.run(_describe_network(file_places, name or file_places.name or None, kubeconfig))
     write_adopted_preset(adopted, output, kubeconfig)
     running = {organization.name for organization in adopted.network.organizations}
-    lacking = sorted(file_places.namespaces.keys() - running)
-    if lacking:
+    missing = sorted(file_places.namespaces.keys() - running)
+    if missing:
         click.echo(
-            f"Not found in the clusters: {', '.join(lacking)}. To deploy these organizations, add them to the preset.",
+            f"Not found in the clusters: {', '.join(missing)}. To deploy these organizations, add them to the preset.",
             err=True,
         )
 
 
 async def _describe_network(file_places: ImportedLocations, name: str | None, kubeconfig: str | None) -> Adopted:
-    """Describe the network that a network.yaml is about. Raises BevelError."""
+    """Describe the running network that a network.yaml refers to. Raises BevelError."""
     namespaces = set(file_places.namespaces.values())
     try:
         running_networks = await api.running_networks(file_places.contexts, kubeconfig=kubeconfig)
@@ -112,7 +112,7 @@ def _choose_network(running_networks: tuple[RunningNetwork, ...], file_places: I
             details=tuple(f"found: {network.label}" for network in running_networks),
             remedy="Specify the context for an organization: bevel-tui import FILE --existing --context ORG=CONTEXT",
         )
-    # a file that adds an organization may list the new one only
+    # A file that adds an organization may list only the new organization.
     chosen = [
         network for network in platform_networks if namespaces & {place.namespace for place in network.places}
     ] or platform_networks
@@ -136,7 +136,7 @@ def import_file(
     force: bool,
     verbose: bool,
 ) -> None:
-    """`bevel-tui import`. Raises BevelError."""
+    """Convert a network.yaml to a preset, and print the import notes. Raises BevelError."""
     from bevel_tui.network.bevel_yaml.read import format_header
     from bevel_tui.network.save import dump
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
@@ -146,13 +146,13 @@ def import_file(
     imported = api.import_network_yaml(
         file, Options(name=name, contexts=contexts_by_organization, as_new=as_new, without_vault=without_vault)
     )
-    strangers = sorted(
+    unknown_names = sorted(
         set(contexts_by_organization) - {organization.name for organization in imported.network.organizations}
     )
-    if strangers:
+    if unknown_names:
         raise BevelError(
             Code.USAGE,
-            f"--context refers to {', '.join(strangers)}, which is not an organization in {file}",
+            f"--context specifies an organization that is not in {file}: {', '.join(unknown_names)}",
             remedy="Organizations: " + ", ".join(o.name for o in imported.network.organizations),
         )
     first, _, body = dump(imported.network).partition("\n")
@@ -165,7 +165,7 @@ def import_file(
 def _split_pair(text: str) -> tuple[str, str]:
     organization, equals, context = text.partition("=")
     if not (organization and equals and context):
-        raise click.UsageError(f"--context {text}: write ORGANIZATION=CONTEXT")
+        raise click.UsageError(f"--context {text}: expected ORGANIZATION=CONTEXT")
     return organization, context
 
 

@@ -1,4 +1,4 @@
-"""`bevel-tui ledger`: shows what happens on a ledger."""
+"""`bevel-tui ledger`: shows a ledger's block heights, blocks and transactions."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.network.model import Network
 
-#: blocks that are shown without --since
+#: How many blocks to show without --since.
 BLOCKS = 20
 
 
@@ -63,7 +63,7 @@ def command(entry: str | None, preset: str | None, **given: Any) -> int:
     """
     arguments = LedgerArguments(**given)
     if entry is not None and (arguments.follow or arguments.since is not None):
-        raise click.UsageError("--follow and --since apply only to lists: omit them to print one block or transaction.")
+        raise click.UsageError("--follow and --since apply only to lists. Omit them to print one block or transaction.")
     network = options.load_deployed(preset)
     _require_known_names(network, arguments)
     if entry is not None:
@@ -76,7 +76,7 @@ def command(entry: str | None, preset: str | None, **given: Any) -> int:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LedgerArguments:
-    """The options of `bevel-tui ledger`, as given."""
+    """The command-line options of `bevel-tui ledger`."""
 
     follow: bool
     since: float | None
@@ -88,7 +88,7 @@ class LedgerArguments:
 
 
 def _require_known_names(network: Network, arguments: LedgerArguments) -> None:
-    """Raises BevelError for an organization that the network does not have."""
+    """Raise BevelError if --organization is not one of the network's organizations."""
     names = [organization.name for organization in network.organizations]
     if arguments.organization and arguments.organization not in names:
         message = f"Network {network.name} has no organization named {arguments.organization}."
@@ -140,7 +140,7 @@ async def _has_simulated_cluster(network: Network, kubeconfig: str | None) -> bo
 
 
 async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
-    """Print heights and blocks, with --follow until Ctrl+C. Returns the exit code."""
+    """Print heights and blocks, continuing until Ctrl+C with --follow, and return the exit code."""
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.views.ledger_explorer import LedgerView
@@ -157,7 +157,7 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
             async for given_entry in entries:
                 entry = view.apply(given_entry)
                 if entry is not None:
-                    _print_news(printer, entry, arguments)
+                    _print_update(printer, entry, arguments)
 
     with cancel_on_signals() as cancel:
         await cancel.unless_stopped(read())
@@ -166,11 +166,11 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     elif arguments.output == "text":
         ledger.write_heights(printer, view)
         printer.line(view.describe_state(time.time()))
-    has_answer = any(not height.problem for height in view.heights.values())
-    return ExitCode.OK if has_answer else ExitCode.UNREACHABLE
+    has_response = any(not height.problem for height in view.heights.values())
+    return ExitCode.OK if has_response else ExitCode.UNREACHABLE
 
 
-def _print_news(printer: TextStream, entry: LedgerBlock | NodeHeight, arguments: LedgerArguments) -> None:
+def _print_update(printer: TextStream, entry: LedgerBlock | NodeHeight, arguments: LedgerArguments) -> None:
     from bevel_tui.cli.output import ledger
 
     if arguments.output == "json":

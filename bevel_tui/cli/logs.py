@@ -1,4 +1,4 @@
-"""`bevel-tui logs`: names the commands that show logs."""
+"""`bevel-tui logs`: a placeholder that points users to the commands that show logs."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ def command(words: tuple[str, ...]) -> None:
     """List the commands that show logs. Raises BevelError(usage)."""
     raise BevelError(
         Code.USAGE,
-        "There is no command 'logs'.",
+        "There is no 'logs' command.",
         details=(
-            "pod logs: bevel-tui dashboard, choose a pod, press l",
-            "what the latest run did: bevel-tui report",
+            "for pod logs: run bevel-tui dashboard, select a pod and press l",
+            "for the latest run: bevel-tui report",
         ),
         remedy="bevel-tui dashboard",
     )

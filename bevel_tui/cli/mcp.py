@@ -1,4 +1,4 @@
-"""`bevel-tui mcp`. Standard input and output belong to the protocol, so nothing else may use them."""
+"""`bevel-tui mcp`: runs the MCP server. The protocol uses stdin and stdout, so nothing else may use them."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ def command(preset: str | None, file: Path | None, kubeconfig: str | None) -> No
     if importlib.util.find_spec("mcp") is None:
         raise BevelError(
             Code.USAGE,
-            "This command needs the Python package mcp, which is not installed.",
-            remedy="In the folder of bevel-tui, run: pip install '.[mcp]'",
+            "This command requires the Python package `mcp`, which is not installed.",
+            remedy="In the bevel-tui source folder, run: pip install '.[mcp]'",
         )
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.assistant.evidence import EvidenceReader
@@ -51,5 +51,5 @@ def command(preset: str | None, file: Path | None, kubeconfig: str | None) -> No
         deployed = [await read_deployed(network, kubeconfig=kubeconfig) or network for network in networks]
         return await api.snapshot(deployed, contexts, kubeconfig=kubeconfig, probe=True, namespaces=namespaces)
 
-    with api.terminal_taken():  # a credential plugin must not read the protocol
+    with api.terminal_taken():  # keep credential plugins from reading protocol messages
         asyncio.run(build_server(EvidenceReader(take_snapshot, kubeconfig, is_live=saved is None)).run_stdio_async())

@@ -1,4 +1,4 @@
-"""`bevel-tui paths`: lists the folders of bevel-tui and the available settings."""
+"""`bevel-tui paths`: lists bevel-tui's folders and the available settings."""
 
 from __future__ import annotations
 
@@ -30,6 +30,6 @@ def command(output: str) -> None:
         return
     for name, path in folders.items():
         click.echo(f"{name:<10} {path}{'' if path.exists() else '  (missing)'}")
-    click.echo("\nOptional settings in this file (command-line options and BEVEL_TUI_... variables take precedence):")
+    click.echo("\nKeys for the settings file (command-line options and BEVEL_TUI_... variables take precedence):")
     for name, field in Settings.model_fields.items():
         click.echo(f"  {name + ':':<15} {field.description}")

@@ -1,4 +1,4 @@
-"""`bevel-tui plan`: shows the steps of a deployment, or with --diff its changes."""
+"""`bevel-tui plan`: shows a deployment's steps or, with --diff, what it would change."""
 
 from __future__ import annotations
 
@@ -67,17 +67,17 @@ def command(
 
 def _print_changes(network: Network, run_options: api.RunOptions, output: str, *, exit_code: bool) -> int:
     if output == "mermaid":
-        raise BevelError(Code.USAGE, "--diff does not support Mermaid output: use -o text, wide or json.")
+        raise BevelError(Code.USAGE, "--diff does not support Mermaid output. Use -o text, wide or json.")
     preview = print_preview(network, run_options, as_json=output == "json", wide=output == "wide")
     sys.stdout.flush()
     if output != "json":
         sys.stderr.writelines(f"note: {note}\n" for note in preview.notes)
-        _warn_of_exposure(network, run_options.kubeconfig)
+        _warn_about_exposure(network, run_options.kubeconfig)
     return judge_changes(preview.changes, exit_code=exit_code)
 
 
-def _warn_of_exposure(network: Network, kubeconfig: str | None) -> None:
-    """Say on stderr what is open to strangers, because an unchanged preset leaves it so."""
+def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:
+    """Warn on stderr about anything that is publicly exposed, because deploying an unchanged preset won't fix it."""
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.operations.deploy.probe.exposure import read_warnings
     from bevel_tui.views.problems import from_check, merge_equal
@@ -104,5 +104,5 @@ def _print_plan(network: Network, output: str) -> None:
         text += f"\nCluster requirements\n{requirements}\n"
         weak_points = "\n".join(f"  {line}" for line in describe_weak_points(resolve_defaults(network)))
         if weak_points:
-            text += f"\nWhat the network cannot survive\n{weak_points}\n"
+            text += f"\nFailures that the network cannot survive\n{weak_points}\n"
     sys.stdout.write(text)

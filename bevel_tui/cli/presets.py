@@ -51,7 +51,7 @@ def show(name: str | None, contexts: tuple[str, ...], kubeconfig: str | None) ->
     from bevel_tui.network.save import HEADER
 
     if name in shipped.names() and not contexts:
-        # only a checkout has the schema that the first line names
+        # Replace the first line, which points to a schema file that only exists in a checkout.
         text = HEADER + "\n" + (shipped.read(str(name)) or b"").decode("utf-8").partition("\n")[2]
     else:
         text = _read_deployed_preset(name, contexts, kubeconfig)
@@ -75,7 +75,7 @@ def _read_deployed_preset(name: str | None, contexts: tuple[str, ...], kubeconfi
             remedy=f"Shipped presets: {', '.join(shipped.names())}.",
         ) from None
     if deployed.found.state == "unrecorded":
-        click.echo("note: The clusters store only the preset of this network's first deployment.", err=True)
+        click.echo("note: The clusters store only this network's original preset.", err=True)
     unfinished = describe_unfinished(deployed)
     if unfinished:
         click.echo(f"note: {unfinished}", err=True)

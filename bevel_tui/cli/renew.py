@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     "new_keys",
     metavar="[ORGANIZATION/]USER",
     multiple=True,
-    help="Replace this user's keys and revoke its certificates. Renew nothing else. Repeatable.",
+    help="Replace this user's keys and revoke their certificates, without renewing anything else. Repeatable.",
 )
 @click.option("--dry-run", is_flag=True, help="Show what would be renewed without making changes.")
 @options.kubeconfig
@@ -85,7 +85,7 @@ def command(
             printer.line(*describe_renewal(renewal))
 
     async def renew() -> list[str]:
-        """Returns the closing sentences."""
+        """Run the renewal, and return the closing messages."""
         record = platform(network.platform.type)
         if record.certificates() is None and not new_keys:
             return [f"There is nothing to renew: {record.title} uses keys that never expire."]
@@ -97,7 +97,7 @@ def command(
             for renewal in due:
                 print_renewal(renewal)
             return []
-        confirm(_write_question(network, work, new_keys), yes=yes, details=list_renewal_pauses(network, work))
+        confirm(_format_question(network, work, new_keys), yes=yes, details=list_renewal_pauses(network, work))
         with cancel_on_signals() as cancel:
             run = api.renew(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig, cancel=cancel)
             async with aclosing(run) as renewals:
@@ -110,11 +110,15 @@ def command(
             printer.line(sentence)
 
 
-def _write_question(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> str:
+def _format_question(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> str:
     if new_keys:
-        users = ", ".join(f"{user.name} of {user.organization}" for user in work)
+        users = ", ".join(f"{user.organization}/{user.name}" for user in work)
         return f"Revoke all certificates of {users} in {describe_contexts(network)}, and create new keys?"
-    return f"Renew {len(work)} identities of network {network.name} in {describe_contexts(network)}, and restart the nodes that use them one at a time?"
+    identities = "1 identity" if len(work) == 1 else f"{len(work)} identities"
+    return (
+        f"Renew {identities} of network {network.name} in {describe_contexts(network)}, "
+        "and restart the affected nodes one at a time?"
+    )
 
 
 def _describe_success(

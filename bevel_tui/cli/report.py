@@ -33,6 +33,6 @@ def command(ctx: click.Context, /, run: str | None, output: Literal["md", "html"
     with paged():
         text = saved_runs.render(saved_runs.of(run), output)
         if file is None and ctx.get_parameter_source("output") is click.core.ParameterSource.DEFAULT:
-            write_markdown(text)  # formatted on a terminal
+            write_markdown(text)  # rendered if stdout is a terminal
         else:
             write_output(text, file)

@@ -1,4 +1,4 @@
-"""`bevel-tui restore`: puts the keys, genesis and certificates of a backup into a cluster."""
+"""`bevel-tui restore`: restores keys, genesis and certificates from a backup to a cluster."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ from bevel_tui.records.text.shell import quoted
     "--allow-destructive",
     metavar="ORG",
     multiple=True,
-    help="Restore this organization even though the cluster has recorded other keys for it.",
+    help="Restore this organization even if the cluster has recorded different keys for it.",
 )
 @options.kubeconfig
 @options.yes
@@ -79,12 +79,12 @@ def command(
     backup, identities = open_backup(file, keys, _ask_passphrase)
     target_context = context or backup.context
     kubeconfig = choose_kubeconfig(backup, target_context, kubeconfig)
-    place = f"context {target_context}" + (f" of {kubeconfig}" if kubeconfig else "")
+    place = f"context {target_context}" + (f" in {kubeconfig}" if kubeconfig else "")
     confirm(
         f"Restore {backup.organization} in network {backup.network} (backed up {backup.taken}) to {place}?",
         yes=yes,
     )
-    wanted = RestoreOptions(
+    restore_options = RestoreOptions(
         context=target_context,
         folder=file.parent,
         identities=identities,
@@ -95,7 +95,7 @@ def command(
     )
     printer = results(colour=color)
     restored = replace(backup, volumes=()) if without_volumes else backup
-    asyncio.run(restore_files(restored, wanted, tell=printer.line, warn=partial(click.echo, err=True)))
+    asyncio.run(restore_files(restored, restore_options, tell=printer.line, warn=partial(click.echo, err=True)))
     printer.line("Now deploy the network with its preset: bevel-tui deploy --preset FILE")
     if target_context != backup.context:
         flags = f"--context {quoted(target_context)}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
@@ -110,4 +110,4 @@ def _ask_passphrase(key: Path) -> str:
             f"{key} is encrypted with a passphrase, but bevel-tui cannot prompt for it without a terminal.",
             remedy="Run the command in a terminal, or use a key file without a passphrase.",
         )
-    return str(click.prompt(f"Passphrase of {key}", hide_input=True, err=True))
+    return str(click.prompt(f"Passphrase for {key}", hide_input=True, err=True))

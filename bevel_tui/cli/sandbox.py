@@ -1,4 +1,4 @@
-"""`bevel-tui sandbox`: keeps simulated clusters for kubectl, helm and deployments."""
+"""`bevel-tui sandbox`: runs simulated clusters for use with kubectl, helm and deployments."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def command() -> None:
     metavar="NAME[:TARGET]",
     multiple=True,
     help=(
-        "A fault to practise troubleshooting with. It acts from the start, on the names, namespaces or clusters that match TARGET. "
+        "Inject a fault for troubleshooting practice. It applies from startup to the names, namespaces or clusters that match TARGET. "
         "To break a running network, use kubectl."
     ),
 )
@@ -50,7 +50,7 @@ def command() -> None:
     "imitations",
     metavar="NAME[:CONTEXT]",
     multiple=True,
-    help="A kind of cluster to imitate, such as k3s, in all contexts or in those that match CONTEXT. Can be repeated.",
+    help="A kind of cluster to imitate, such as k3s, in all contexts or in those that match CONTEXT. Repeatable.",
 )
 @click.option(
     "--certificate-age",
@@ -77,7 +77,7 @@ def up(
     from bevel_tui.sandbox.process import run_foreground
 
     for fault in faults:
-        parse_fault(fault)  # report a wrong name before any cluster starts
+        parse_fault(fault)  # report an unknown fault before starting any cluster
     contexts = [f"sandbox-{number + 1}" for number in range(clusters or 2)]
     domains: list[str] = []
     if preset is not None:
@@ -92,7 +92,7 @@ def up(
         sys.stdout.flush()
         deploy = f"bevel-tui deploy --preset {quoted(preset)}" if preset else "bevel-tui"  # the wizard
         sys.stderr.write(
-            f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Ctrl+C stops it.\n"
+            f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Press Ctrl+C to stop.\n"
             "In another terminal:\n"
             f"  export KUBECONFIG={quoted(kubeconfig)}\n"
             f"  {in_context('kubectl --context CONTEXT get nodes', contexts[0])}\n"

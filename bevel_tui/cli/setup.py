@@ -1,4 +1,4 @@
-"""`bevel-tui setup`: the wizard, on a screen or line by line."""
+"""`bevel-tui setup`: runs the wizard, either full-screen or as line-by-line prompts."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.wizard.session import Hooks, Setup, SimulatedClusters
 
-#: the result of the application if the user has chosen the demo; no exit code is negative
+#: The app's result when the user chooses the demo. It is negative so that it can't be mistaken for an exit code.
 _TO_DEMO = -1
 
 
@@ -32,7 +32,7 @@ _TO_DEMO = -1
 @click.option(
     "--plain",
     is_flag=True,
-    help="Ask one question after the other. With TERM=dumb, choices have numbers and the cursor never moves, which suits screen readers.",
+    help="Ask one question at a time. With TERM=dumb, choices are numbered and the cursor never moves, which suits screen readers.",
 )
 @click.option(
     "--file", "-o", "--output", "output", metavar="FILE", type=options.PlaceOrFormat(), help="Preset file to write."
@@ -51,9 +51,12 @@ def command(plain: bool, output: Path | None, kubeconfig: str | None, speed: flo
 
 
 def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, speed: float = 1.0) -> int:
-    """Run the wizard on a screen, or line by line if the terminal lacks UTF-8. Raises BevelError(usage) without a terminal."""
+    """Run the full-screen wizard, falling back to line-by-line prompts if the terminal does not support UTF-8.
+
+    Raises BevelError(usage) if there is no terminal.
+    """
     if options.has_terminal() and not shows_screens():
-        click.echo("The screens need a UTF-8 locale, such as LANG=C.UTF-8. The wizard asks line by line instead.")
+        click.echo("Full-screen mode needs a UTF-8 locale, such as LANG=C.UTF-8. Using plain prompts instead.")
         return ask_questions(kubeconfig=kubeconfig, output=output, speed=speed)
     if not shows_screens():
         raise BevelError(Code.USAGE, "The wizard needs a terminal.", remedy="bevel-tui setup --plain")
@@ -73,7 +76,7 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
 
 
 def _run_demo() -> int:
-    """Hand over to the command `demo`, as if the user had typed it. That command builds on this module."""
+    """Run the `demo` command as if the user had typed it. It is looked up by name because it imports this module."""
     root = click.get_current_context().find_root()
     demo = cast("click.Group", root.command).get_command(root, "demo")
     assert demo is not None  # noqa: S101 - it is one of the program's commands
@@ -81,7 +84,7 @@ def _run_demo() -> int:
 
 
 def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> tuple[BevelApp, Setup]:
-    """The application with its home screen, and the state of the wizard. Raises BevelError for invalid settings."""
+    """Build the app with its home screen, and the wizard's state. Raises BevelError if the settings are invalid."""
     from bevel_tui.clusters.kube.contexts import kubeconfig_paths
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
@@ -95,7 +98,7 @@ def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> t
 
 
 def _print_result(app: BevelApp, setup: Setup) -> None:
-    """Print the result of the last run, its files and the next commands after the wizard has closed."""
+    """Print the last run's result, its files and the next commands after the wizard has closed."""
     from bevel_tui.cli.output import short_summary
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.summary import closing
@@ -113,9 +116,9 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
         if setup.saved is not None and setup.saved_now:
             sys.stdout.write(f"Saved {setup.saved}. To deploy it:\n  {setup.command()}\n")
         return
-    # a repair has no file, and after a rehearsal only the file leads on
+    # A repair has no preset file, but the next steps after a rehearsal need one.
     steps = (last_rehearsal if is_repair and last_rehearsal else last).next_steps()
-    # after a rehearsal no address works any more, and the user needs the ways to go on
+    # After a rehearsal the addresses no longer work, so show all next steps instead of the short summary.
     if last_rehearsal is None and short_summary.is_short(last.view) and last.view.finished is not None:
         short_summary.write(results(), last.view, last.view.finished, steps[:1], saved=str(setup.saved or ""))
     else:
@@ -123,7 +126,10 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
 
 
 def build_hooks(speed: float) -> Hooks:
-    """What the wizard's screens call to simulate clusters, deploy and watch. `speed` is that of simulated time."""
+    """Build the callbacks that the wizard uses to simulate clusters, deploy and watch.
+
+    `speed` scales simulated time.
+    """
     from bevel_tui.ui.wizard.session import Hooks
 
     turns = itertools.count()
@@ -137,7 +143,7 @@ def build_hooks(speed: float) -> Hooks:
         from bevel_tui.ui.deployment.run_screen import DeployScreen
         from bevel_tui.ui.deployment.session import Deployment
 
-        # the wizard may use other clusters by the time the user returns to this run
+        # Capture these now, because the wizard may have switched clusters by the time the user returns to this run.
         rehearsal = setup.simulated is not None
         kubeconfig = setup.kubeconfig
 
@@ -202,7 +208,10 @@ def build_hooks(speed: float) -> Hooks:
 
 
 def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, speed: float = 1.0) -> int:
-    """Ask the questions line by line, then deploy if the user wants it. Raises BevelError and KeyboardInterrupt."""
+    """Run the wizard as line-by-line prompts, then deploy if the user chooses to.
+
+    Raises BevelError or KeyboardInterrupt.
+    """
     if not (sys.stdin.isatty() and sys.stdout.isatty()):
         raise BevelError(
             Code.USAGE,

@@ -1,4 +1,4 @@
-"""`bevel-tui status`: whether each ledger works, and a table of its organizations."""
+"""`bevel-tui status`: shows whether each ledger is working, with a table of its organizations."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from bevel_tui.cli.diagnose import exit_code, get_snapshot
 @options.preset
 @options.snapshot
 @click.option("--no-checks", is_flag=True, help="Skip the reachability checks, and do not query the ledger nodes.")
-@options.output("text", "wide", "json", text="wide: also show clusters, Helm releases and each risk.")
+@options.output("text", "wide", "json", text="wide: also show clusters, Helm releases and all risks.")
 @options.kubeconfig
 @options.color
 def command(
     preset: str | None, file: Path | None, no_checks: bool, output: str, kubeconfig: str | None, color: str
 ) -> int:
-    """Show whether the ledger takes transactions, and the state of each organization.
+    """Show whether the ledger accepts transactions, and the state of each organization.
 
     Without a preset, the command shows all networks in your contexts. It changes nothing.
     Exit codes: 0 no errors, 7 errors, 3 no cluster could be used.
@@ -44,7 +44,7 @@ def command(
         sys.stdout.write(status.to_json(network_overview, diagnosis, snapshot) + "\n")
     else:
         if diagnosis.findings:
-            from bevel_tui.views.local_findings import add_node_names  # a healthy network needs none of its imports
+            from bevel_tui.views.local_findings import add_node_names  # skip this import for a healthy network
 
             diagnosis = add_node_names(diagnosis, snapshot)
         printer = results(colour=color)

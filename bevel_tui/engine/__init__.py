@@ -1,1 +1,1 @@
-"""Former places of three types that released programs import. The code is in `clusters`."""
+"""Legacy import paths for three types that now live in `clusters`, kept for backward compatibility."""

@@ -1,4 +1,4 @@
-"""Former module of `RunOptions`, which released programs import from here."""
+"""Legacy import path for `RunOptions`, kept for backward compatibility."""
 
 from bevel_tui.clusters.options import RunOptions
 

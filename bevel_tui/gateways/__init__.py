@@ -1,1 +1,1 @@
-"""Gateway modules. Each one plans the releases that open a cluster's endpoints to the network."""
+"""Gateway modules, each of which plans the releases that expose a cluster's endpoints to the network."""

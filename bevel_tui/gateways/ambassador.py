@@ -1,13 +1,13 @@
-"""Ambassador gateway, in two editions that serve the same ``getambassador.io`` objects.
+"""The Ambassador gateway, whose two editions serve the same ``getambassador.io`` objects.
 
-Emissary-ingress is open source and the default; Edge Stack is the edition that Bevel uses. Both terminate HTTP and TLS,
-route by host name, and forward raw TCP on one port per node. The CRDs are installed first, in a separate release:
-ledger charts need them, and their removal deletes every route in the cluster.
+Emissary-ingress is open source and the default, while Edge Stack is the edition that Bevel uses. Both terminate HTTP
+and TLS, route by hostname, and forward raw TCP on one port per node. The CRDs are installed first, as a separate
+release, because the ledger charts need them and removing them deletes every route in the cluster.
 
-The catch-all Host accepts plain HTTP (``insecure: Route``) as Bevel's does, because JSON-RPC is served over HTTP.
-Unlike Bevel's Host it refers to no TLS secret. Edge Stack creates a self-signed one, but Emissary does not, and ignores
-a Host whose secret is missing. A chart with such a secret would contain a private key. Components with TLS have their
-own Host with their own certificate.
+Like Bevel's, the catch-all Host accepts plain HTTP (``insecure: Route``), because JSON-RPC is served over HTTP. Unlike
+Bevel's, it does not reference a TLS secret. Edge Stack generates a self-signed one, but Emissary does not and ignores
+any Host whose secret is missing, and shipping the secret in a chart would mean shipping a private key. Components that
+use TLS have their own Host and certificate.
 """
 
 from __future__ import annotations
@@ -43,21 +43,21 @@ from bevel_tui.records.steps import EarlierForm, Endpoint, ObjectRef, ReleaseSte
 NAMESPACE = "ambassador"
 CRDS_NAMESPACE = "emissary-system"
 
-#: chart of bevel-tui itself, also on real clusters: the catch-all Host, which no gateway chart contains
+#: bevel-tui's own chart, also used on real clusters. It adds the catch-all Host, which no gateway chart includes.
 DEFAULTS = GatewayChart("bevel-gateway-defaults", "1.0.0", "Apache-2.0")
 
-#: two, so that one pod can fail; the charts' default of three requests 600m CPU, too much for small clusters
+#: Two replicas tolerate one failure. The charts' default of three requests 600m CPU, too much for small clusters.
 REPLICAS = 2
 
-_DRAIN = Correction("gateway-drain", "A drain can stop both pods of Emissary, and with them all links to this cluster.")
+_DRAIN = Correction("gateway-drain", "A drain can evict both Emissary pods at once, cutting all links to this cluster.")
 _BUDGET_KEY = "podDisruptionBudget"
 _BUDGET = {"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow"}
-#: The load balancer must forget a deleted pod before it stops, because Besu waits for 30 s after a refused connection.
+#: Let the load balancer deregister a pod before it stops, because Besu waits 30 s after a refused connection.
 _LIFECYCLE = {"preStop": {"exec": {"command": ["sleep", "5"]}}}
 _PAUSE = Correction(
-    "gateway-pause", "Emissary's image has no `sleep`, so its pods stop before the load balancer forgets them."
+    "gateway-pause", "Emissary's image has no `sleep`, so its pods stop before the load balancer deregisters them."
 )
-#: The image is distroless, with Python [emissary: docker/emissary/Dockerfile].
+#: The image is distroless but includes Python [emissary: docker/emissary/Dockerfile].
 _PYTHON_LIFECYCLE = {"preStop": {"exec": {"command": ["python", "-c", "import time; time.sleep(5)"]}}}
 
 behaviours: dict[str, ChartBehaviour] = {
@@ -81,7 +81,7 @@ behaviours: dict[str, ChartBehaviour] = {
 
 def about(network: Network) -> GatewayDescription:
     """Describe the edition that the network uses."""
-    ports = "80 (JSON-RPC and WebSocket by host name), 443 for components that use TLS, one port per node for p2p"
+    ports = "80 (JSON-RPC and WebSocket by hostname), 443 for components that use TLS, one port per node for p2p"
     if network.gateway.edition == "edge-stack":
         return GatewayDescription(
             title=f"Ambassador Edge Stack 3.7.2 (chart {EDGE_STACK.version})",
@@ -104,7 +104,10 @@ def about(network: Network) -> GatewayDescription:
 
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
-    """Return namespaces, CRDs, gateway, catch-all Host, address and DNS step. Empty if the cluster exposes no endpoint."""
+    """Return the steps for the namespaces, CRDs, gateway, catch-all Host, address and DNS.
+
+    There are none if the cluster exposes no endpoints.
+    """
     return plan_gateway(network, cluster, endpoints, _plan_installation)
 
 
@@ -123,7 +126,7 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
         chart = EMISSARY
         values = _emissary_values(network, cluster, exposed)
     gateway = release_step(namespace, gateway_id, chart.name, chart, values, crds_id)
-    # the early readiness probe is no reason to upgrade an installed gateway
+    # The faster readiness probe alone is not a reason to upgrade an installed gateway.
     gateway = replace(gateway, earlier=(EarlierForm(_without_probe(values), gateway.patches),))
     defaults_id = release_id(cluster.name, NAMESPACE, DEFAULTS.name)
     defaults = replace(release_step(namespace, defaults_id, DEFAULTS.name, DEFAULTS, {}, crds_id), origin="own")
@@ -133,7 +136,10 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
 
 
 def prepare_for_drain(step: ReleaseStep, settings: RoleSettings, *, with_budget: bool) -> ReleaseStep:
-    """Return Emissary's release with pods that leave one at a time, except at the small size. The preset's `values` win."""
+    """Configure Emissary's release so that a drain evicts its pods one at a time, except at size `small`.
+
+    The preset's `values` take precedence.
+    """
     if step.chart != EMISSARY.name:
         return step
     wanted = {"lifecycle": _LIFECYCLE, **({_BUDGET_KEY: _BUDGET} if with_budget else {})}
@@ -144,12 +150,12 @@ def prepare_for_drain(step: ReleaseStep, settings: RoleSettings, *, with_budget:
 
 
 def has_budget(step: ReleaseStep) -> bool:
-    """Whether a release has the budget of `prepare_for_drain`."""
+    """Return whether the release has the disruption budget that `prepare_for_drain` adds."""
     return step.chart == EMISSARY.name and step.values.get(_BUDGET_KEY) == _BUDGET
 
 
 def lift_budgets(step: ReleaseStep) -> ReleaseStep:
-    """Return the release without that budget."""
+    """Return the release without its disruption budget."""
     return _replace_values(step, {key: value for key, value in step.values.items() if key != _BUDGET_KEY})
 
 
@@ -162,7 +168,7 @@ def _replace_values(step: ReleaseStep, values: Mapping[str, object]) -> ReleaseS
 
 
 def _build_service(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
-    """Return the values of the Service: the port of each endpoint; 80 and 443 lead to the chart's listeners."""
+    """Return the Service values, with a port for each endpoint. Ports 80 and 443 map to the chart's listeners."""
     known_ports = {80: ("http", 8080), 443: ("https", 8443)}
     ports = []
     for port in ports_of(endpoints):
@@ -180,7 +186,7 @@ def _emissary_values(network: Network, cluster: Cluster, endpoints: Sequence[End
     return {
         "replicaCount": REPLICAS,
         "service": _build_service(network, cluster, endpoints),
-        # HTTP on 8080 and HTTPS on 8443, for Hosts of all namespaces
+        # HTTP on 8080 and HTTPS on 8443, for Hosts in all namespaces
         "createDefaultListeners": True,
         "readinessProbe": READINESS_PROBE,
         **placement_values(network),
@@ -188,7 +194,7 @@ def _emissary_values(network: Network, cluster: Cluster, endpoints: Sequence[End
 
 
 def _without_probe(values: Mapping[str, object]) -> dict[str, object]:
-    """Return the values of either edition as they were before bevel-tui set a readiness probe."""
+    """Return either edition's values without the readiness probe, as earlier versions of bevel-tui set them."""
     return {
         key: _without_probe(value) if key == "emissary-ingress" and isinstance(value, Mapping) else value
         for key, value in values.items()
@@ -204,7 +210,7 @@ def _edge_stack_values(network: Network, cluster: Cluster, endpoints: Sequence[E
             # the agent sends reports to the vendor's cloud
             "agent": {"enabled": False},
         },
-        # these routes have host "*" and would respond on every host name of the ledger
+        # these routes have host "*", so they would match every ledger hostname
         "createDevPortalMappings": False,
         "licenseKey": {"createSecret": True},
         "redis": {"image": {"tag": "7.2.4"}},
@@ -215,9 +221,9 @@ def _edge_stack_values(network: Network, cluster: Cluster, endpoints: Sequence[E
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """Return the objects of a chart, in reduced form, or complete for bevel-tui's own.
+    """Return a chart's objects, which are simplified unless the chart is bevel-tui's own.
 
-    Raises KeyError for other charts.
+    Raises KeyError for an unknown chart.
     """
     renderers: dict[str, Callable[[ReleaseStep], Sequence[Object]]] = {
         EMISSARY_CRDS.name: expected_ambassador_objects.emissary_crds,

@@ -1,16 +1,17 @@
-"""Charts of the gateways: names, pinned versions, public sources and licences.
+"""The gateway charts, with their names, pinned versions, public sources and licences.
 
-The planner, `clusters.helm.chart_sources` and `plan` all use this table. Sources of the entries:
+The planner, `clusters.helm.chart_sources` and `plan` all use this table. The entries come from these sources:
 
-* haproxy-ingress 0.14.6 is the archive that Bevel v1.3.0 bundles (``platforms/shared/charts/haproxy-ingress``). Its
-  Chart.yaml names the project of the public repository.
-* haproxy-ingress 0.16.1: tag 0.16.1 of github.com/haproxy-ingress/charts. Its HAProxy 2.8 is maintained until 2028.
-* Emissary-ingress 4.1.0: tag v4.1.0 of github.com/emissary-ingress/emissary (``charts/``, ``build-aux/charts.mk``;
-  CHANGELOG 4.0: charts only in GitHub's registry, chart and app share one version). The former owner's site published
-  the 3.x charts. 4.x serves the same ``getambassador.io/v3alpha1`` objects that Bevel's charts render, without a
-  conversion webhook, for amd64 and arm64.
-* Edge Stack 8.7.2 (app 3.7.2) is the version in Bevel's role ``setup/edge-stack``; source: branch rel/v3.7.2 of
-  github.com/datawire/edge-stack. No chart has its CRDs: Bevel applies a file.
+- haproxy-ingress 0.14.6 is the archive that Bevel v1.3.0 bundles (``platforms/shared/charts/haproxy-ingress``). Its
+  Chart.yaml refers to the project that hosts the public repository.
+- haproxy-ingress 0.16.1 is tag 0.16.1 of github.com/haproxy-ingress/charts. It ships HAProxy 2.8, which is maintained
+  until 2028.
+- Emissary-ingress 4.1.0 is tag v4.1.0 of github.com/emissary-ingress/emissary (``charts/``, ``build-aux/charts.mk``).
+  According to the 4.0 changelog, the charts are published only to GitHub's registry and share the app's version. The
+  3.x charts were published on the previous owner's site. 4.x runs on amd64 and arm64, and serves the
+  ``getambassador.io/v3alpha1`` objects that Bevel's charts render without needing a conversion webhook.
+- Edge Stack 8.7.2 (app 3.7.2) is the version in Bevel's ``setup/edge-stack`` role, from branch rel/v3.7.2 of
+  github.com/datawire/edge-stack. No chart contains its CRDs, so Bevel applies them from a file.
 """
 
 from __future__ import annotations
@@ -20,10 +21,11 @@ from dataclasses import dataclass, replace
 
 @dataclass(frozen=True, slots=True)
 class GatewayChart:
-    """One chart. `name` is the bare name in Chart.yaml. Exactly one of `repository`, `oci` and `manifest` is set.
+    """A gateway chart and its source. Exactly one of `repository`, `oci` and `manifest` is set.
 
-    `oci` is the parent of the chart (``<oci>/<name>:<version>``). `manifest` is the path of a file with plain manifests
-    in a Bevel checkout. They are installed as one release, because no chart of them is published.
+    `name` is the bare name from Chart.yaml, and `oci` is the chart's parent path (``<oci>/<name>:<version>``).
+    `manifest` is the path of a plain manifest file in a Bevel checkout, which is installed as one release because no
+    chart is published for it.
     """
 
     name: str
@@ -35,7 +37,7 @@ class GatewayChart:
 
 
 HAPROXY = GatewayChart("haproxy-ingress", "0.14.6", "Apache-2.0", repository="https://haproxy-ingress.github.io/charts")
-#: for networks with the current defaults
+#: Used by networks with the current defaults.
 CURRENT_HAPROXY = replace(HAPROXY, version="0.16.1")
 EMISSARY_CRDS = GatewayChart("emissary-crds-chart", "4.1.0", "Apache-2.0", oci="oci://ghcr.io/emissary-ingress")
 EMISSARY = GatewayChart("emissary-ingress", "4.1.0", "Apache-2.0", oci="oci://ghcr.io/emissary-ingress")
@@ -52,7 +54,7 @@ EXTERNAL_DNS_CHART = GatewayChart(
     "external-dns", "1.21.1", "Apache-2.0", repository="https://kubernetes-sigs.github.io/external-dns/"
 )
 
-#: by bare chart name; charts of origin ``own`` are missing here and come from `gateways.registry.manifests`
+#: Keyed by bare chart name. Charts with origin ``own`` come from `gateways.registry.manifests` instead.
 CHARTS: dict[str, GatewayChart] = {
     chart.name: chart for chart in (HAPROXY, EMISSARY_CRDS, EMISSARY, EDGE_STACK_CRDS, EDGE_STACK, EXTERNAL_DNS_CHART)
 }

@@ -1,4 +1,4 @@
-"""Planning that all gateways share: the open ports, the DNS names, and the address and DNS steps."""
+"""Planning logic shared by all gateways: open ports, DNS names, and the address and DNS steps."""
 
 from __future__ import annotations
 
@@ -32,10 +32,10 @@ from bevel_tui.records.steps import (
     Step,
 )
 
-#: without it the AWS Load Balancer Controller and EKS Auto Mode create load balancers that only the VPC can reach
+#: Without this, the AWS Load Balancer Controller and EKS Auto Mode create VPC-internal load balancers.
 _PUBLIC = {AWS_SCHEME: "internet-facing"}
 
-#: nominal seconds until a cloud's load balancer has an address, and until the user has created the DNS records
+#: Nominal time in seconds for a cloud load balancer to get an address, and for the user to create DNS records.
 ADDRESS_SECONDS = 1.0
 DNS_SECONDS = 2.0
 
@@ -45,7 +45,7 @@ InstallationPlanner = Callable[[Network, Cluster, Sequence[Endpoint]], tuple[Ste
 
 @dataclass(frozen=True, slots=True)
 class GatewayDescription:
-    """Description of a gateway. `notice` holds facts that the user must know before the deployment."""
+    """A user-facing description of a gateway. `notice` is anything that the user must know before deploying."""
 
     title: str
     what: str
@@ -55,7 +55,7 @@ class GatewayDescription:
 
 
 def manages_gateway(network: Network, cluster: str) -> bool:
-    """Whether this operator sets up the cluster's gateway: it manages at least one organization there."""
+    """Return whether this operator sets up the cluster's gateway, because it manages an organization there."""
     return any(o.managed for o in network.organizations if o.cluster == cluster)
 
 
@@ -65,34 +65,36 @@ def exposed_endpoints(endpoints: Iterable[Endpoint]) -> tuple[Endpoint, ...]:
 
 
 def ports_of(endpoints: Iterable[Endpoint]) -> tuple[int, ...]:
-    """Return the ports to open, ascending: exactly those that endpoints use."""
+    """Return the sorted, distinct ports that the endpoints use, which are the only ones to open."""
     return tuple(sorted({endpoint.port for endpoint in endpoints}))
 
 
 def hosts_of(endpoints: Iterable[Endpoint]) -> tuple[str, ...]:
-    """Return the DNS names of endpoints, sorted. Addresses (Indy) need no DNS record and are left out."""
+    """Return the endpoints' sorted DNS names, skipping IP addresses (Indy), which need no DNS record."""
     return tuple(sorted({e.host for e in endpoints if e.address is None and not is_ip(e.host)}))
 
 
 def build_source_ranges(network: Network) -> dict[str, list[str]]:
-    """Return the allowed sources of the load balancer, as the charts' values and the Service's spec both name them."""
+    """Return the load balancer's allowed source ranges, under the key used by both chart values and Service specs."""
     ranges = network.exposure.source_ranges
     return {"loadBalancerSourceRanges": list(ranges)} if ranges else {}
 
 
 def build_port(cluster: Cluster, port: int, target: int | str) -> dict[str, object]:
-    """Return a port of the gateway's Service, as the charts' values name it."""
+    """Return a port entry for the gateway's Service, in the format of the charts' values."""
     node_port = {"nodePort": choose_node_port(cluster, port)} if cluster.uses_node_ports else {}
     return {"port": port, "targetPort": target, **node_port}
 
 
 def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, str]:
-    """Return the annotations of the gateway's Service.
+    """Return the annotations for the gateway's Service.
 
-    They are those of the preset, those that the cloud needs for a public or internal load balancer, the public address as
-    the target of DNS records, and in external-dns mode the DNS names of the cluster. ``*.<domain>.`` has a final dot as in
-    Bevel. It also covers Fabric's names, which have two labels below the domain (RFC 4592, section 2.1.1: a wildcard matches
-    any number of labels). Hosts outside the domain are listed one by one.
+    These combine the preset's annotations, those that the cloud needs for a public or internal load balancer, the
+    public address as the DNS target and, in external-dns mode, the cluster's DNS names.
+
+    As in Bevel, ``*.<domain>.`` has a trailing dot. The wildcard also covers Fabric's names, which are two labels below
+    the domain, because it matches any number of labels (RFC 4592, section 2.1.1). Hosts outside the domain are listed
+    individually.
     """
     annotations = dict(cluster.gateway_annotations)
     if cluster.gateway_address is not None:
@@ -110,9 +112,9 @@ def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[
 
 
 def keep_installed_balancer(network: Network, step: Step) -> Step:
-    """Return a gateway's release that counts as unchanged without the annotation that makes it internal.
+    """Make a gateway release count as unchanged if it is only missing the internal load balancer annotation.
 
-    A load balancer cannot change its scheme, and another one would have another address.
+    A load balancer cannot change its scheme, and a replacement would have a different address.
     """
     if not isinstance(step, ReleaseStep) or step.origin != "gateways":
         return step
@@ -123,7 +125,7 @@ def keep_installed_balancer(network: Network, step: Step) -> Step:
 
 
 def without_dns_names(step: ReleaseStep) -> ReleaseStep:
-    """Return a gateway's release whose Service does not announce the names to external-dns."""
+    """Return the gateway release without the Service annotations that publish DNS names through external-dns."""
     values = step.values
     for annotation in ANNOTATIONS:
         values = _without_key(values, annotation)
@@ -142,7 +144,7 @@ def _without_key(tree: Mapping[str, object], unwanted: str) -> Mapping[str, obje
 
 
 def namespace_step(network: Network, cluster: Cluster, name: str) -> NamespaceStep:
-    """Return the step for a namespace of the gateway."""
+    """Return the step that creates a gateway namespace."""
     return NamespaceStep(
         id=namespace_id(cluster.name, name),
         cluster=cluster.name,
@@ -152,8 +154,8 @@ def namespace_step(network: Network, cluster: Cluster, name: str) -> NamespaceSt
     )
 
 
-#: The gateways' charts probe a new pod for the first time after 10 and 30 s, although it is ready much earlier. Only
-#: the readiness probe changes, so a slow start still does not restart a pod.
+#: By default, the gateway charts wait 10 or 30 s before probing a new pod, although it is ready much sooner. Only the
+#: readiness probe is changed, so a slow start still does not cause a restart.
 READINESS_PROBE = {"initialDelaySeconds": 1, "periodSeconds": 2}
 
 
@@ -165,7 +167,7 @@ def release_step(
     values: Mapping[str, object],
     *needs: str,
 ) -> ReleaseStep:
-    """Return the step for a release in a namespace of the gateway. `finish_step` adds the data from its manifests."""
+    """Return the step for a release in a gateway namespace. `finish_step` later adds the data from its manifests."""
     return ReleaseStep(
         id=step_id,
         cluster=namespace.cluster,
@@ -181,7 +183,7 @@ def release_step(
 
 
 def finish_step(step: ReleaseStep, manifests: Sequence[Object], behaviour: ChartBehaviour) -> ReleaseStep:
-    """Complete a release step with the objects that its chart renders and the start time of its slowest pod."""
+    """Complete a release step with the objects that its chart renders and the startup time of its slowest pod."""
     seconds = max((entry.seconds for entry in behaviour.pods), default=0.0)
     return replace(step, expects=expected_objects(manifests), estimate=round(0.5 + seconds, 2))
 
@@ -196,7 +198,8 @@ def closing_steps(
 ) -> tuple[Step, ...]:
     """Return the address step for the gateway's `service`, and the DNS step.
 
-    Both start after the releases in `ready`. A gateway without any exists already, so the DNS step annotates its Service.
+    Both run after the releases in `ready`. If there are none, the gateway already exists, so the DNS step annotates its
+    Service.
     """
     address = AddressStep(
         id=address_step_id(cluster.name),
@@ -244,7 +247,7 @@ def _build_dns_update(network: Network) -> DnsUpdate | None:
 def plan_gateway(
     network: Network, cluster: Cluster, endpoints: Sequence[Endpoint], install: InstallationPlanner
 ) -> tuple[Step, ...]:
-    """Return the steps of `GatewayModule.steps` for a gateway that bevel-tui installs unless the cluster has one."""
+    """Implement `GatewayModule.steps` for a gateway that bevel-tui installs unless the cluster already has one."""
     exposed = exposed_endpoints(endpoints)
     existing = cluster.existing_gateway
     if not exposed:

@@ -1,8 +1,8 @@
-"""Objects that the charts of both Ambassador editions render, in reduced form.
+"""Simplified versions of the objects that the charts of both Ambassador editions render.
 
-They have only the fields that Kubernetes and the routes need. Sources: emissary-crds-chart and emissary-ingress 4.1.0,
-edge-stack 8.7.2 with its sub-chart emissary-ingress 8.7.2, and Bevel's ``setup/edge-stack/templates/aes-crds.yaml``.
-Names, labels, ports and kinds are those of the charts.
+They include only the fields that Kubernetes and the routes need, but names, labels, ports and kinds match the charts.
+Sources: emissary-crds-chart and emissary-ingress 4.1.0, edge-stack 8.7.2 with its sub-chart emissary-ingress 8.7.2, and
+Bevel's ``setup/edge-stack/templates/aes-crds.yaml``.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ _EMISSARY_KINDS = (
     "TLSContext",
     "TracingService",
 )
-#: those that only Edge Stack installs, in two API groups [setup/edge-stack/templates/aes-crds.yaml]
+#: the CRDs that only Edge Stack installs, in two API groups [setup/edge-stack/templates/aes-crds.yaml]
 _EDGE_STACK_KINDS = ("FilterPolicy", "Filter", "RateLimit")
 _FIREWALL_KINDS = ("WebApplicationFirewallPolicy", "WebApplicationFirewall")
 #: kinds whose CRD has a status subresource [emissary-crds-chart/templates]
@@ -89,7 +89,7 @@ def edge_stack_crds(step: ReleaseStep) -> list[MutableObject]:
 
 
 def edge_stack(step: ReleaseStep) -> list[MutableObject]:
-    """Return the objects of Edge Stack: those of Emissary, the licence Secret, Redis, authentication and rate limits."""
+    """Return Edge Stack's objects: Emissary's, plus the licence Secret, Redis, authentication and rate limiting."""
     name = step.release
     namespace = str(step.namespace)
     values = JsonView(step.values["emissary-ingress"])
@@ -105,7 +105,7 @@ def edge_stack(step: ReleaseStep) -> list[MutableObject]:
             "kind": "Secret",
             "metadata": meta(name, namespace),
             "type": "Opaque",
-            # empty: the user adds the licence key
+            # left empty for the user to fill in
             "data": {"license-key": ""},
         },
         service(redis, namespace, selector=redis_labels, ports=[("redis", 6379)]),
@@ -136,7 +136,7 @@ def _build_container(image: str, values: JsonView) -> MutableObject:
 
 
 def _build_crd(kind: str) -> MutableObject:
-    """Return a CRD that accepts any `spec` and `status`. The schema of the real CRD has hundreds of lines."""
+    """Return a CRD that accepts any `spec` and `status`, instead of the real schema with its hundreds of lines."""
     singular = kind.lower()
     plural = f"{singular[:-1]}ies" if singular.endswith("y") else f"{singular}s"
     group = "gateway.getambassador.io" if kind in _FIREWALL_KINDS else "getambassador.io"
@@ -165,14 +165,14 @@ def _build_crd(kind: str) -> MutableObject:
 
 
 def _build_role_part(role_name: str, part: str, *rules: MutableObject) -> MutableObject:
-    """Return a ClusterRole whose rules the API server adds to the ClusterRole `role_name`."""
+    """Return a ClusterRole whose rules are aggregated into the ClusterRole `role_name`."""
     return cluster_role(f"{role_name}-{part}", rules, {GROUP_LABEL: role_name})
 
 
 def _build_gateway(
     step: ReleaseStep, values: JsonView, image: str, listeners: str, *volumes: MutableObject
 ) -> list[MutableObject]:
-    """Return the objects that both editions have in common: the templates of emissary-ingress, with their `values`."""
+    """Return the objects that both editions share, which are the emissary-ingress templates rendered with `values`."""
     name = step.release
     namespace = str(step.namespace)
     labels = {"app.kubernetes.io/name": name, "app.kubernetes.io/instance": name}

@@ -1,7 +1,7 @@
-"""external-dns, installed beside a gateway if the preset requests it. Its own chart manages the records of one domain.
+"""Install external-dns from its own chart alongside a gateway, if the preset requests it, to manage one domain.
 
-Each cluster's controller has its own owner id. With a shared id, each controller would remove the records of the
-others. Source: github.com/kubernetes-sigs/external-dns, tag external-dns-helm-chart-1.21.1 (``charts/external-dns``).
+Each cluster's controller has its own owner ID, because controllers with a shared ID would delete each other's records.
+Source: github.com/kubernetes-sigs/external-dns, tag external-dns-helm-chart-1.21.1 (``charts/external-dns``).
 """
 
 from __future__ import annotations
@@ -34,15 +34,15 @@ NAMESPACE = RELEASE = NAME = "external-dns"
 
 #: provider -> environment variable for its credentials
 _VARIABLES = {"digitalocean": "DO_TOKEN", "cloudflare": "CF_API_TOKEN", "rfc2136": "EXTERNAL_DNS_RFC2136_TSIG_SECRET"}
-#: Replaces the asterisk in the names of the registry's TXT records. Many providers refuse ``a-*``, where the asterisk
+#: Replaces the asterisk in the names of the registry's TXT records. Many providers reject ``a-*``, where the asterisk
 #: is not a separate label (kubernetes-sigs/external-dns, issues 2922 for Azure and 3028 for PowerDNS).
 WILDCARD = "--txt-wildcard-replacement=wildcard"
-#: Without this flag, external-dns does not read the zone (provider/rfc2136/rfc2136.go, ``List``). It would then find no
-#: owner, write all records again in each round, and never remove a record.
+#: Without this flag, external-dns does not read the zone (provider/rfc2136/rfc2136.go, ``List``), so it would never
+#: find a record's owner. It would rewrite all records on every sync and never remove any.
 TRANSFER = "--rfc2136-tsig-axfr"
-#: The flag's default is 0, and no name server listens there (pkg/apis/externaldns/types.go).
+#: The flag defaults to port 0, where no name server listens (pkg/apis/externaldns/types.go).
 PORT = "--rfc2136-port=53"
-#: The AWS SDK sends no request without a region, although Route 53 is global. Only a pod's identity brings one along.
+#: The AWS SDK requires a region even though Route 53 is global, and only a pod identity supplies one.
 _ROUTE53_REGION = "us-east-1"
 
 #: provider -> (path where the Secret is mounted, environment variable for the path of a file in it)
@@ -61,17 +61,14 @@ behaviours: dict[str, ChartBehaviour] = {
 
 
 def find_settings(network: Network, cluster: Cluster) -> ExternalDns | None:
-    """Return the preset's settings for an external-dns to install in a cluster; None if none is to be installed."""
+    """Return the preset's external-dns settings for a cluster, or None if it should not be installed there."""
     if network.gateway.type == "none" or network.dns_mode(cluster) != "external-dns":
         return None
     return network.dns.external_dns
 
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
-    """Return the steps for namespace and release.
-
-    Empty if no external-dns is requested or the cluster exposes no endpoint.
-    """
+    """Return the namespace and release steps, or none if external-dns is not requested or no endpoints are exposed."""
     settings = find_settings(network, cluster)
     if settings is None or not exposed_endpoints(endpoints):
         return ()
@@ -91,8 +88,8 @@ def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> 
         "registry": "txt",
         "txtOwnerId": f"{settings.owner or network.name}-{cluster.name}",
         "domainFilters": [settings.zone or domain],
-        # reconcile soon after a Service changes, not only once a minute: the DNS step and `destroy` wait for the
-        # records
+        # Reconcile as soon as a Service changes rather than once a minute, because the DNS step and `destroy` wait for
+        # the records.
         "triggerLoopOnEvent": True,
         "extraArgs": [*_list_required_flags(settings, network.dns.ttl), *settings.args],
         **_credential_values(settings),
@@ -101,10 +98,10 @@ def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> 
 
 
 def _list_required_flags(settings: ExternalDns, ttl: int) -> list[str]:
-    """Return the flags that the wildcard record needs, except those that the preset sets.
+    """Return the flags that the wildcard record needs, except those that the preset sets, since flags can't repeat.
 
-    A flag may be given only once. The rfc2136 provider needs a minimum TTL. Its default is 0, which disables caching.
-    Other providers have their own default.
+    The rfc2136 provider also needs a minimum TTL, because its default of 0 disables caching. Other providers have their
+    own defaults.
     """
     preset_flags = {arg.partition("=")[0].removeprefix("--").removeprefix("no-") for arg in settings.args}
     required_flags = [WILDCARD]
@@ -114,9 +111,9 @@ def _list_required_flags(settings: ExternalDns, ttl: int) -> list[str]:
 
 
 def _credential_values(settings: ExternalDns) -> dict[str, object]:
-    """Return the variables or files with the Secret's credentials.
+    """Return the values that pass the Secret's credentials as environment variables or files.
 
-    Without a Secret, the provider uses the identity of the pods (IRSA, workload identity).
+    Without a Secret, the provider uses the pod's identity (IRSA, workload identity).
     """
     if settings.credentials is None:
         return {}
@@ -138,7 +135,7 @@ def _credential_values(settings: ExternalDns) -> dict[str, object]:
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """Return the chart's objects in reduced form [external-dns-1.21.1/templates]. Raises KeyError for another chart."""
+    """Return the chart's simplified objects [external-dns-1.21.1/templates]. Raises KeyError for any other chart."""
     if step.chart != EXTERNAL_DNS_CHART.name:
         raise KeyError(step.chart)
     values = step.values

@@ -1,6 +1,6 @@
-"""A Gateway of the Gateway API that the cluster already has. bevel-tui attaches routes to it, and never changes it.
+"""Use a cluster's existing Gateway (Gateway API). bevel-tui attaches routes to it but never modifies it.
 
-A plan names each listener by its port, so that it needs no knowledge of the cluster. A deployment adds the listener's name.
+Plans refer to listeners by port, so that planning needs no cluster access. The deployment fills in the listener names.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ def about(network: Network) -> GatewayDescription:
 
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
-    """Return the address and DNS steps. Empty if the cluster exposes no endpoint."""
+    """Return the address and DNS steps, or none if the cluster exposes no endpoints."""
     exposed = exposed_endpoints(endpoints)
     if not exposed:
         return ()
@@ -47,18 +47,21 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """Raise KeyError: there is no chart."""
+    """Raise KeyError, because this gateway has no chart."""
     raise KeyError(step.chart)
 
 
 def name_gateway(cluster: Cluster) -> str:
-    """See `RouteWriter`. The preset need not name the Gateway of another operator's cluster."""
+    """Return the Gateway as ``namespace/name``, or a default, since presets may omit it for other operators' clusters."""
     existing = cluster.existing_gateway
     return f"{existing.namespace}/{existing.name}" if existing else "default/gateway"
 
 
 def build_route(need: RouteNeed, gateway: str) -> list[Object]:
-    """See `RouteWriter`. The certificate stays in the node's namespace, so the Gateway gets a grant to read it."""
+    """Return the route for an endpoint, plus a ReferenceGrant if it has a certificate.
+
+    The certificate stays in the node's namespace, so the Gateway needs the grant to read it.
+    """
     namespace, _, name = gateway.partition("/")
     rule: MutableObject = {"backendRefs": [{"name": need.service, "port": need.service_port}]}
     spec: MutableObject = {"parentRefs": [{"namespace": namespace, "name": name, "port": need.port}], "rules": [rule]}

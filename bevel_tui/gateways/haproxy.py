@@ -1,8 +1,7 @@
-"""HAProxy Ingress gateway: it forwards TLS connections by server name and TCP by port, and routes HTTP by host.
+"""The HAProxy Ingress gateway, which routes TLS by server name, TCP by port and HTTP by host.
 
-Chart, release, namespace and values are
-those of Bevel's role ``setup/haproxy-ingress``, so that bevel-tui and Bevel set up a cluster in the same way. With the
-current defaults, the chart is a later one, whose controller does not run as root.
+The chart, release, namespace and values match Bevel's ``setup/haproxy-ingress`` role, so that bevel-tui and Bevel set
+up a cluster the same way. Networks with the current defaults use a newer chart, whose controller does not run as root.
 """
 
 from __future__ import annotations
@@ -55,12 +54,12 @@ RELEASE = "haproxy"
 NAME = "haproxy-ingress"
 SERVICE = ObjectRef("v1", "Service", NAME, NAMESPACE)
 
-#: After a reload, HAProxy's former process serves its open connections for this long (hard-stop-after). Any Ingress in the
-#: cluster causes a reload, and the streams of Raft, gossip and block listeners never end. Without a limit, the processes
-#: of long-lived clients would fill the pod's memory.
+#: How long the old HAProxy process keeps serving open connections after a reload (hard-stop-after). Any Ingress in the
+#: cluster can trigger a reload, and Raft, gossip and block listener streams never close. Without a limit, old processes
+#: kept alive by long-lived clients would exhaust the pod's memory.
 _STREAM_LIFETIME = "24h"
 _LONGER_STREAMS = Correction(
-    "gateway-streams", "Any change of an Ingress closes all connections through the gateway ten minutes later."
+    "gateway-streams", "Any change to an Ingress closes all connections through the gateway ten minutes later."
 )
 
 behaviours: dict[str, ChartBehaviour] = {
@@ -86,7 +85,7 @@ def about(network: Network) -> GatewayDescription:
 
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
-    """Return namespace, release, address and DNS step of one cluster. Empty if the cluster exposes no endpoint."""
+    """Return a cluster's namespace, release, address and DNS steps, or none if it exposes no endpoints."""
     return plan_gateway(network, cluster, endpoints, _plan_installation)
 
 
@@ -109,18 +108,20 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
 
 
 def _describe_earlier_form(release: ReleaseStep, new_keys: Container[str], correction: str = "") -> EarlierForm:
-    """Return the form of an earlier version, which did not set these values of the controller."""
+    """Describe the release as installed by an earlier version that did not set the controller values in `new_keys`."""
     controller = {key: value for key, value in release.values["controller"].items() if key not in new_keys}
     return EarlierForm({**release.values, "controller": controller}, release.patches, correction)
 
 
-#: the chart's own image has an older HAProxy with known vulnerabilities [haproxy-ingress: release notes of v0.14.7 to v0.14.12]
+#: The chart's default image has an older HAProxy with known vulnerabilities [haproxy-ingress: release notes of v0.14.7
+#: to v0.14.12].
 IMAGE_TAG = "v0.14.12"
-#: reason for the upgrade of a gateway that version 0.1.0 installed
-_CORRECTION = "users who may change an Ingress could gain the permissions of the gateway's controller"
+#: The reason for upgrading a gateway that version 0.1.0 installed.
+_CORRECTION = "anyone who can edit an Ingress could gain the gateway controller's permissions"
 
-#: Passes Pod Security "restricted". The file of HAProxy has the capability, so it cannot be started without it. Without
-#: privilege escalation the process does not get it, so the pod opens the low ports for every user.
+#: Satisfies the "restricted" Pod Security level. The HAProxy binary has NET_BIND_SERVICE as a file capability, so it
+#: won't start unless the container allows it. With privilege escalation disabled, the process doesn't actually gain the
+#: capability, so the sysctl makes the low ports unprivileged.
 _WITHOUT_ROOT = {
     "legacySecurityContext": False,
     "podSecurityContext": {
@@ -137,7 +138,7 @@ _WITHOUT_ROOT = {
 
 def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
     ports = ports_of(endpoints)
-    # only the Service lists them, so a new node does not restart the gateway
+    # These ports appear only in the Service, so adding a node does not restart the gateway.
     tcp_ports = [build_port(cluster, port, port) for port in ports if port not in (80, 443)]
     return {
         "fullnameOverride": NAME,
@@ -145,14 +146,14 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
         "controller": {
             "kind": "DaemonSet",
             **(_WITHOUT_ROOT if network.has_current_defaults else {"image": {"tag": IMAGE_TAG}}),
-            # without this the controller writes the nodes' addresses into every Ingress, and external-dns creates
-            # records for them. With it, the controller refuses to start unless the Service has a load balancer's address
+            # Without this, the controller writes the node addresses into every Ingress, and external-dns creates
+            # records for them. With it, the controller won't start until the Service has a load balancer address.
             "publishService": {"enabled": cluster.gateway_address is None},
-            # configuration snippets in annotations would give every user who may change an Ingress the controller's
-            # rights
+            # Configuration snippets in annotations would give the controller's permissions to anyone who can edit an
+            # Ingress.
             "extraArgs": {
                 "disable-config-keywords": "*",
-                # 0.16 would also serve the Gateway API's objects of the cluster
+                # Otherwise, 0.16 would also serve the cluster's Gateway API objects.
                 **({"watch-gateway": "false"} if network.has_current_defaults else {}),
                 **_publish_address(network, cluster),
             },
@@ -161,8 +162,8 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
             "readinessProbe": READINESS_PROBE,
             "service": {
                 "type": cluster.gateway_service,
-                # a DaemonSet has a pod on every node that receives traffic, so the clients' source addresses can be
-                # kept
+                # The DaemonSet has a pod on every node that receives traffic, so client source addresses can be
+                # preserved.
                 "externalTrafficPolicy": "Local",
                 "httpPorts": [build_port(cluster, 80, "http")] if 80 in ports else [],
                 "httpsPorts": [build_port(cluster, 443, "https")] if 443 in ports else [],
@@ -176,7 +177,10 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
 
 
 def _publish_address(network: Network, cluster: Cluster) -> dict[str, str]:
-    """Return the arguments that put the public address into each Ingress, or no address: 0.14 has no option for it."""
+    """Return the arguments that publish the public address in each Ingress.
+
+    Version 0.14 has no such option, so it is told not to publish any address.
+    """
     if cluster.gateway_address is None:
         return {}
     return {"publish-address": cluster.gateway_address} if network.has_current_defaults else {"update-status": "false"}
@@ -186,12 +190,12 @@ def _publish_address(network: Network, cluster: Cluster) -> dict[str, str]:
 
 
 def name_gateway(cluster: Cluster) -> str:
-    """See `RouteWriter`."""
+    """Return the IngressClass that routes use to select the cluster's gateway."""
     return (cluster.existing_gateway.ingress_class if cluster.existing_gateway else None) or "haproxy"
 
 
 def build_route(need: RouteNeed, gateway: str) -> list[Object]:
-    """See `RouteWriter`."""
+    """Return the Ingress that routes one endpoint through the gateway."""
     rules = [(need.host, need.service, need.service_port)]
     route = ingress(need.name, need.namespace, rules, passthrough=need.protocol == "tls", ingress_class=gateway)
     spec = route["spec"]
@@ -200,7 +204,7 @@ def build_route(need: RouteNeed, gateway: str) -> list[Object]:
     paths = spec["rules"][0]["http"]["paths"]
     if need.paths:
         paths[:] = [{**paths[0], "path": path, "pathType": "Exact"} for path in need.paths]
-    if need.protocol == "tcp":  # a host would need a server name, which raw TCP lacks
+    if need.protocol == "tcp":  # a host rule needs a server name, which raw TCP doesn't have
         annotations[f"{HAPROXY_PREFIX}tcp-service-port"] = str(need.port)
         spec["defaultBackend"] = paths[0]["backend"]
         del spec["rules"]
@@ -213,7 +217,7 @@ def build_route(need: RouteNeed, gateway: str) -> list[Object]:
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """Return the chart's objects in reduced form [haproxy-ingress-0.14.6/templates]. Raises KeyError for another chart."""
+    """Return the chart's simplified objects [haproxy-ingress-0.14.6/templates]. Raises KeyError for any other chart."""
     if step.chart != HAPROXY.name:
         raise KeyError(step.chart)
     controller = step.values["controller"]

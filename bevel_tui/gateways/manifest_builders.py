@@ -11,7 +11,7 @@ from bevel_tui.records.objects import MutableObject, Object
 def gateway_service(
     metadata: MutableObject, selector: Mapping[str, str], ports: Sequence[Object], values: Object
 ) -> MutableObject:
-    """Return the Service that exposes a gateway. `values` are the chart's ``service``."""
+    """Return the Service that exposes a gateway, given the ``service`` section of the chart's values."""
     annotations = {"annotations": dict(values["annotations"])} if values["annotations"] else {}
     return {
         "apiVersion": "v1",
@@ -27,7 +27,7 @@ def gateway_service(
 
 
 def add_placement(template: MutableObject, values: Mapping[str, object]) -> MutableObject:
-    """Add the ``nodeSelector`` and ``tolerations`` of chart values to a pod template, in place."""
+    """Copy ``nodeSelector`` and ``tolerations`` from chart values into a pod template, modifying it in place."""
     for key in ("nodeSelector", "tolerations"):
         if values.get(key):
             template["spec"][key] = values[key]

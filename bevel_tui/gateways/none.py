@@ -1,4 +1,4 @@
-"""No gateway: the network runs in one cluster and is not reachable from outside."""
+"""The `none` gateway, for a network that runs in one cluster and is not reachable from outside."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ def about(network: Network) -> GatewayDescription:
 
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
-    """Return no steps: there is no release, no address and no DNS name."""
+    """Return no steps, because there is no release, address or DNS name to set up."""
     return ()
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """Raise KeyError: there is no chart."""
+    """Raise KeyError, because this gateway has no chart."""
     raise KeyError(step.chart)

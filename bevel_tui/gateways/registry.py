@@ -1,6 +1,6 @@
-"""Registry of the gateways that this version can set up. A new gateway needs a module and a line here.
+"""The registry of supported gateways. To add a gateway, write a module and list it here.
 
-A module is imported on first use, so that start-up loads only the gateway in use.
+Modules are imported on first use, so that only the gateway in use is loaded at startup.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ MODULES = {
 
 
 class GatewayModule(Protocol):
-    """Interface of a gateway module. Its functions perform no I/O and return equal steps for equal arguments."""
+    """The interface of a gateway module. Its functions are deterministic and do no I/O."""
 
     #: pod behaviour of every chart that the gateway installs, by chart name
     behaviours: Mapping[str, ChartBehaviour]
@@ -35,45 +35,45 @@ class GatewayModule(Protocol):
         ...
 
     def steps(self, network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
-        """Return the steps for the gateway of one cluster: namespaces, releases, address, DNS.
+        """Return the namespace, release, address and DNS steps for one cluster's gateway.
 
-        `endpoints` are those of this cluster; exactly their ports are opened. Empty if none is exposed. When the
-        release `gateway_crds_id(cluster)` is done, routes can be stored; when `gateway_ready_id(cluster)` is done, the
-        gateway's pods run.
+        `endpoints` are the cluster's endpoints, and only their ports are opened. If none is exposed, there are no
+        steps. Routes can be created once the `gateway_crds_id(cluster)` release is done, and the gateway's pods are
+        running once `gateway_ready_id(cluster)` is done.
         """
         ...
 
     def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        """Return the objects that the chart of `step` renders with its values.
+        """Return the objects that the step's chart renders with its values.
 
-        They are complete for origin ``own``, otherwise in reduced form. Raises KeyError for a chart that does not
-        belong to the gateway.
+        The objects are complete for origin ``own``, and simplified otherwise. Raises KeyError if the chart does not
+        belong to this gateway.
         """
         ...
 
 
 class RouteWriter(Protocol):
-    """What the module of a gateway with `GatewayFacts.protocols` has in addition."""
+    """The additional functions that a gateway module provides if it declares `GatewayFacts.protocols`."""
 
     def name_gateway(self, cluster: Cluster) -> str:
-        """Return the name by which routes choose the cluster's gateway (`Route.gateway`)."""
+        """Return the name that routes use to select the cluster's gateway (`Route.gateway`)."""
         ...
 
     def build_route(self, need: RouteNeed, gateway: str) -> list[Object]:
-        """Return the objects that lead one endpoint through the gateway with this name. The route comes first."""
+        """Return the objects that route one endpoint through the named gateway, with the route itself first."""
         ...
 
 
 def load_route_writer(name: str) -> RouteWriter:
-    """Return the module of a gateway that writes routes."""
+    """Return the named gateway's module as a `RouteWriter`."""
     return cast("RouteWriter", import_module(MODULES[name]))
 
 
 def gateway(name: str) -> GatewayModule:
-    """Return the module of a gateway. Raises KeyError if this version cannot set it up."""
+    """Return the named gateway's module. Raises KeyError if the gateway is not supported."""
     return cast("GatewayModule", import_module(MODULES[name]))
 
 
 def extras() -> tuple[GatewayModule, ...]:
-    """Return the modules of charts that are installed beside a gateway. They have `behaviours` and `manifests`."""
+    """Return the modules for add-on charts installed alongside a gateway, which provide `behaviours` and `manifests`."""
     return (cast("GatewayModule", import_module("bevel_tui.gateways.external_dns")),)

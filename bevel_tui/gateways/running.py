@@ -1,6 +1,6 @@
-"""Gateways that run in a cluster, whoever installed them and under which names. Pure.
+"""Detect the gateways running in a cluster, regardless of who installed them or what they are named. Does no I/O.
 
-A controller is recognised by its image. Labels and names differ between charts, manifests and operators.
+Controllers are recognized by their image, because labels and names differ between charts, manifests and operators.
 """
 
 from __future__ import annotations
@@ -13,21 +13,22 @@ from itertools import zip_longest
 from bevel_tui.platforms.common.versions.image_tags import read_name_and_tag
 from bevel_tui.records.objects import ContainerSpec, KubeService, Object, Workload
 
-#: The last part of the image's path, by `gateway.type`. The controller of HAProxy Technologies, kubernetes-ingress, reads
-#: the annotations of Bevel's charts, too [haproxytech/kubernetes-ingress: documentation/annotations.md].
+#: The last segment of the image path, by `gateway.type`. HAProxy Technologies' controller, kubernetes-ingress, also
+#: understands the annotations in Bevel's charts [haproxytech/kubernetes-ingress: documentation/annotations.md].
 _IMAGES = {
     "haproxy": re.compile(r"haproxy-ingress(?:-controller)?|kubernetes-ingress"),
     "ambassador": re.compile(r"emissary(?:-ingress)?|aes|ambassador"),
 }
-#: the class that both controllers serve unless an argument names another one
-_CLASS = "haproxy"
+#: The IngressClass that both HAProxy controllers serve by default.
+_DEFAULT_CLASS = "haproxy"
 
 
 @dataclass(frozen=True, slots=True)
 class RunningGateway:
-    """A gateway's workload, and its Service. `service` is empty if no Service leads to it from outside.
+    """A gateway's workload and Service.
 
-    `ingress_class` is empty for gateways without classes.
+    `service` is empty if no Service exposes the gateway externally, and `ingress_class` is empty for gateways that
+    don't use classes.
     """
 
     namespace: str
@@ -37,18 +38,18 @@ class RunningGateway:
 
     @property
     def setting(self) -> str:
-        """Return the value for ``existing_gateway`` in a preset, as YAML in one line."""
-        other_class = f", ingress_class: {self.ingress_class}" if self.ingress_class not in ("", _CLASS) else ""
+        """The value for ``existing_gateway`` in a preset, as one line of YAML."""
+        other_class = f", ingress_class: {self.ingress_class}" if self.ingress_class not in ("", _DEFAULT_CLASS) else ""
         return f"{{namespace: {self.namespace}, service: {self.service}{other_class}}}"
 
     @property
     def serves_default(self) -> bool:
-        """Whether it would serve the routes of a gateway that bevel-tui installs, too."""
-        return self.ingress_class in ("", _CLASS)
+        """Whether this gateway would also serve the routes meant for a gateway that bevel-tui installs."""
+        return self.ingress_class in ("", _DEFAULT_CLASS)
 
 
 def running_gateways(kind: str, workloads: Iterable[Object], services: Iterable[Object]) -> tuple[RunningGateway, ...]:
-    """Return the gateways of a type among Deployments and DaemonSets. Those with a Service come first."""
+    """Find the gateways of the given type among Deployments and DaemonSets, listing those with a Service first."""
     public_services = [service for service in map(KubeService, services) if _is_public(service)]
     gateways = []
     for workload in map(Workload, workloads):
@@ -69,19 +70,19 @@ def _find_controller(kind: str, workload: Workload) -> ContainerSpec | None:
 
 
 def _has_own_routes(container: ContainerSpec) -> bool:
-    """Whether an Ambassador serves only routes with its own ``ambassador_id``, which Bevel's routes do not have."""
+    """Return whether an Ambassador only serves routes with a custom ``ambassador_id``, which excludes Bevel's routes."""
     variables = {variable.text("name"): variable.text("value") for variable in container.env}
     return variables.get("AMBASSADOR_ID", "") not in ("", "default")
 
 
 def _read_ingress_class(container: ContainerSpec) -> str:
-    """Return the IngressClass in the arguments of a controller."""
+    """Return the IngressClass set in a controller's arguments, or the default class."""
     arguments = container.texts("command") + container.texts("args")
     for argument, next_argument in zip_longest(arguments, arguments[1:], fillvalue=""):
         name, equals, value = argument.lstrip("-").partition("=")
         if name in ("ingress-class", "ingress.class") and argument.startswith("-"):
             return value if equals else next_argument
-    return _CLASS
+    return _DEFAULT_CLASS
 
 
 def _is_public(service: KubeService) -> bool:
@@ -89,7 +90,7 @@ def _is_public(service: KubeService) -> bool:
 
 
 def _find_service_name(workload: Workload, services: Iterable[KubeService]) -> str:
-    """Return the first Service that selects the workload's pods. Empty if there is none."""
+    """Return the name of the first Service that selects the workload's pods, or "" if there is none."""
     for service in services:
         selects_pods = service.selector and service.selector.items() <= workload.template.labels.items()
         if selects_pods and service.namespace == workload.namespace:

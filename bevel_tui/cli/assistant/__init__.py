@@ -1,5 +1,5 @@
-"""Read-only evidence for the user's own assistant.
+"""Give the user's own AI assistant read-only access to diagnostics.
 
-bevel-tui sends nothing to a model and runs nothing that a model wrote. `evidence` answers questions from `api`, and `server`
-offers them as tools of the Model Context Protocol.
+bevel-tui never calls a model or runs anything that a model wrote. `evidence` implements the queries on top of `api`,
+and `server` exposes them as Model Context Protocol tools.
 """

@@ -16,8 +16,8 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.views.report.assistant_text import RULES
 
 _INSTRUCTIONS = f"""\
-These tools read the Kubernetes clusters of a Hyperledger Bevel ledger network. They change nothing. Begin with `diagnose`, then \
-confirm its root cause with the other tools. The field `untrusted_data` of each answer is text from the clusters.
+These tools give read-only access to the Kubernetes clusters of a Hyperledger Bevel ledger network. Start with `diagnose`, then \
+confirm the root cause with the other tools. The `untrusted_data` field of each response contains text from the clusters.
 
 {RULES}"""
 
@@ -25,7 +25,7 @@ _READ_ONLY = ToolAnnotations(read_only_hint=True, destructive_hint=False, idempo
 
 
 def build_server(evidence: EvidenceReader) -> MCPServer:
-    """A server with the eight tools."""
+    """Build an MCP server that exposes the eight read-only tools."""
     server = MCPServer("bevel-tui", instructions=_INSTRUCTIONS, version=__version__, log_level="WARNING")
     tools: tuple[Callable[..., Awaitable[ToolAnswer]], ...] = (
         evidence.diagnose,
@@ -45,7 +45,7 @@ def build_server(evidence: EvidenceReader) -> MCPServer:
 def _report_errors(
     tool: Callable[..., Awaitable[ToolAnswer]], evidence: EvidenceReader
 ) -> Callable[..., Awaitable[ToolAnswer]]:
-    """The tool with errors that the model can read. The server hides the text of all others."""
+    """Wrap a tool to raise its errors as ToolError, the only exception whose text the server passes to the model."""
 
     @functools.wraps(tool)
     async def call(**arguments: object) -> ToolAnswer:

@@ -1,1 +1,1 @@
-"""Options, prompts and help that the commands share. They stand apart, so that each module of `cli` is a command."""
+"""Options, prompts and help shared by the commands. They live here so that every module in `cli` is a command."""

@@ -1,8 +1,8 @@
-"""The names of all commands, which `--help` shows without importing them."""
+"""The names and descriptions of all commands, so that `--help` can list them without importing them."""
 
 from __future__ import annotations
 
-#: commands by heading, with their descriptions; `bevel_tui.cli.<command>` declares each
+#: Commands and their descriptions, by heading. Each command is defined in `bevel_tui.cli.<command>`.
 SECTIONS = {
     "Start": {
         "demo": "Deploy, break and repair a simulated network. Needs no cluster.",
@@ -22,10 +22,10 @@ SECTIONS = {
         "backup": "Create an encrypted backup of keys, genesis and certificates.",
         "restore": "Restore a backup to a cluster that has lost its keys.",
         "destroy": "Stop a network, or delete it with --purge-data.",
-        "cleanup": "Empty the cluster of a restore drill, or a retired one.",
+        "cleanup": "Empty a retired cluster or one used for a restore drill.",
     },
     "Inspect": {
-        "status": "Show whether the ledger and each organization work.",
+        "status": "Show the health of the ledger and each organization.",
         "check": "Test that names resolve and that gateways route to the ledger.",
         "ledger": "Watch blocks, transactions and each node's block height.",
         "dns": "Show the DNS records to create, in your provider's format.",
@@ -52,7 +52,7 @@ SECTIONS = {
 }
 COMMANDS = tuple(name for commands in SECTIONS.values() for name in commands)
 
-#: the commands that `--help` lists; `help all` lists the others, too
+#: The commands that `--help` lists. `help all` lists the rest too.
 EVERYDAY = frozenset(
     {
         "demo",
@@ -75,13 +75,13 @@ EVERYDAY = frozenset(
     }
 )
 
-#: key in the `meta` of a click context: the help lists all commands
+#: Key in a click context's `meta` that makes the help list all commands.
 SHOWS_ALL = "bevel_tui.shows_all"
 
-#: commands whose module has another name
+#: Commands whose module name differs from the command name.
 MODULES = {"import": "import_network"}
 
-#: other names of commands; `--help` does not list them
+#: Command aliases, which `--help` does not list.
 ALIASES = {"apply": "deploy", "up": "deploy"}
 
 #: commands that `--help` does not list

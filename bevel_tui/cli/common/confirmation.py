@@ -1,4 +1,4 @@
-"""The question before a command changes clusters."""
+"""Prompt for confirmation before a command changes clusters."""
 
 from __future__ import annotations
 
@@ -14,14 +14,16 @@ if TYPE_CHECKING:
 
 
 def can_ask() -> bool:
-    """Whether a person sees a question and can answer it."""
+    """Return whether stdin and stderr are terminals, so that the user can answer a prompt."""
     return sys.stdin.isatty() and sys.stderr.isatty()
 
 
 def confirm(question: str, *, yes: bool, details: tuple[str, ...] = (), remedy: str | None = None) -> None:
-    """Ask for confirmation. Raises BevelError: confirmation-needed without a terminal, interrupted if the user refuses.
+    """Ask for confirmation, unless `yes` is set.
 
-    `remedy` is for commands that have more options than --yes to continue without a terminal."""
+    Raises BevelError: confirmation-needed if there is no terminal, or interrupted if the user declines. Pass `remedy`
+    if the command has options other than --yes for running without a terminal.
+    """
     if yes:
         return
     if not can_ask():
@@ -37,7 +39,7 @@ def confirm(question: str, *, yes: bool, details: tuple[str, ...] = (), remedy: 
 
 
 def _ask(question: str) -> bool:
-    """Ask on standard error, because standard output may be a file. Anything but yes is no."""
+    """Ask a yes/no question that defaults to no. The prompt goes to stderr, because stdout may be redirected."""
     if os.environ.get("TERM", "") in ("", "dumb"):
         sys.stderr.write(f"{question} [y/N] ")
         sys.stderr.flush()
@@ -47,11 +49,11 @@ def _ask(question: str) -> bool:
 
     prompt = questionary.confirm(question, default=False, auto_enter=False, output=create_output(sys.stderr))
     try:
-        return bool(prompt.application.run(in_thread=True))  # some commands ask inside their event loop
+        return bool(prompt.application.run(in_thread=True))  # the caller may be in an event loop
     except (EOFError, KeyboardInterrupt):
         return False
 
 
 def describe_contexts(network: Network) -> str:
-    """The clusters that this operator changes, with their contexts."""
+    """Format the clusters that this operator modifies, with their contexts, as a comma-separated list."""
     return ", ".join(f"{name} (context {context})" for name, context in targets(network))

@@ -1,4 +1,4 @@
-"""The network of a command that gets no preset file: the one of a name, or the only one in the clusters."""
+"""Find the deployed network for a command run without a preset file, by name or as the only network there is."""
 
 from __future__ import annotations
 
@@ -25,33 +25,37 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.spelling_suggestions import find_nearest
 
-#: the first part of ``--context CLUSTER=CONTEXT``
+#: Matches the ``CLUSTER=`` prefix of ``--context CLUSTER=CONTEXT``.
 _CLUSTER = re.compile(r"^[a-z0-9-]+=")
 
 
 class DeployedNetwork(NamedTuple):
-    """A network with its last preset. `unread` are the contexts that may have another network of this name."""
+    """A deployed network with its most recent preset.
+
+    `unread` lists the contexts that could not be read, and so may have another network with the same name.
+    """
 
     network: Network
     found: FoundNetwork
     unread: tuple[str, ...]
 
     def with_all_operated(self) -> DeployedNetwork:
-        """A copy that manages each organization which any deployment to the clusters that were found has managed."""
+        """Return a copy that manages every organization managed by a deployment to any of the discovered clusters."""
         names = list_operated(self.found) & {organization.name for organization in self.network.organizations}
         return self._replace(network=seen_by(self.network, names))
 
 
 class NotDeployedError(BevelError):
-    """No context that can be read has the network."""
+    """The network was not found in any readable context."""
 
 
 def find_deployed_network(
     name: str | None, contexts: Sequence[str], kubeconfig: str | None, *, accepts_copies: bool = False
 ) -> DeployedNetwork:
-    """Find the network of this name, or the only one. `contexts`: the values of --context. Raises BevelError.
+    """Find the deployed network called `name`, or the only deployed network if `name` is None. Raises BevelError.
 
-    `accepts_copies` is for a command that only prints the stored preset, which the user needs after a restore.
+    `contexts` are the --context values. Set `accepts_copies` to tolerate conflicting copies of the network. This is for
+    commands that only print the stored preset, which the user needs after a restore.
     """
     try:
         search = _search(name, contexts, kubeconfig)
@@ -74,7 +78,9 @@ def _search(name: str | None, contexts: Sequence[str], kubeconfig: str | None) -
 
 
 def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:
-    """Raise BevelError for a name that no network has, unless the kubeconfig is unusable or the user probably means a preset."""
+    """Raise BevelError for an unknown network name, unless the kubeconfig is unusable or the user likely meant a
+    preset.
+    """
     try:
         search = _search(None, contexts, kubeconfig)
     except BevelError:
@@ -86,13 +92,15 @@ def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | No
     elif nearest is not None or Path(name).exists():
         return
     else:
-        remedy = "Specify a preset file, or the kubeconfig of the network (--kubeconfig). To list your networks: bevel-tui status"
+        remedy = (
+            "Specify a preset file, or the network's kubeconfig (--kubeconfig). To list your networks: bevel-tui status"
+        )
     raise BevelError(Code.PRESET_MISSING, f"There is no network, file or shipped preset named {name}.", remedy=remedy)
 
 
 def _describe_several_networks(networks: Sequence[FoundNetwork]) -> BevelError:
     names = [network.name for network in networks]
-    remedy = f"Name one of them, such as: --preset {names[0]}"
+    remedy = f"Select one, for example: --preset {names[0]}"
     if len(set(names)) == 1:
         remedy = f"Select one by its context, for example: --context {quoted(networks[0].contexts[0])}"
     details = tuple(
@@ -104,7 +112,7 @@ def _describe_several_networks(networks: Sequence[FoundNetwork]) -> BevelError:
 
 
 def _describe_no_network(search: NetworkSearch, name: str | None) -> NotDeployedError:
-    """Return the error for a search without a result."""
+    """Return the error for a search that found no network."""
     details = tuple(f"{context}: {reason}" for context, reason in search.failures.items())
     stopped = next(filter(None, map(find_by_context, search.failures)), None)
     start_remedy = stopped.start_remedy if stopped else None
@@ -117,12 +125,15 @@ def _describe_no_network(search: NetworkSearch, name: str | None) -> NotDeployed
         Code.USAGE,
         f"No network {f'named {name} ' if name else ''}was found in your contexts.",
         details=details,
-        remedy=start_remedy or "Specify a preset file, or the kubeconfig of the network (--kubeconfig).",
+        remedy=start_remedy or "Specify a preset file, or the network's kubeconfig (--kubeconfig).",
     )
 
 
 def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, *, has_operator: bool) -> None:
-    """Check that the records say enough to change the network. `has_operator`: --as or -n is given. Raises BevelError."""
+    """Raise BevelError unless the clusters' records are complete enough to change the network safely.
+
+    `has_operator` is whether --as or -n was given.
+    """
     from bevel_tui.operations.deploy.read_running_network import has_releases
 
     network = deployed.network
@@ -131,23 +142,23 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
         raise BevelError(
             Code.USAGE,
             f"The clusters of network {network.name} were deployed for different organizations.",
-            remedy="Name yours with --as ORG.",
+            remedy="Specify your organization with --as ORG.",
         )
     if found.state != "unrecorded":
         return
-    lacking = read_facts(found.founding).joined.keys() - {organization.name for organization in network.organizations}
-    is_running = not lacking and asyncio.run(has_releases(network, kubeconfig))
-    if lacking or is_running:
+    missing = read_facts(found.founding).joined.keys() - {organization.name for organization in network.organizations}
+    is_running = not missing and asyncio.run(has_releases(network, kubeconfig))
+    if missing or is_running:
         raise BevelError(
             Code.USAGE,
-            f"The clusters store only the first preset of network {network.name}, which may differ from the one that was deployed last.",
-            details=tuple(f"it lacks organization {name}" for name in sorted(lacking)),
-            remedy=f"Specify your preset file. To start from the first deployment's preset: {write_show_command(found)} > FILE",
+            f"The clusters store only the original preset of network {network.name}, which may differ from the latest one deployed.",
+            details=tuple(f"that preset is missing organization {name}" for name in sorted(missing)),
+            remedy=f"Specify your preset file. To start from the original preset: {write_show_command(found)} > FILE",
         )
 
 
 def list_operated(found: FoundNetwork) -> set[str]:
-    """The organizations that the last deployment to any of the clusters that were found has managed there."""
+    """Return the organizations that the last deployment to each discovered cluster managed in that cluster."""
     operated = set()
     for site in found.sites:
         text = site.history.last_inventory.get(NETWORK_KEY)
@@ -158,7 +169,10 @@ def list_operated(found: FoundNetwork) -> set[str]:
 
 
 def describe_unfinished(deployed: DeployedNetwork) -> str:
-    """A sentence if the deployment of the stored preset is not complete. It names the changes, which may be the cause."""
+    """Return a warning if the stored preset's deployment did not complete, or else "".
+
+    The warning lists the changed fields, since they may be the cause.
+    """
     from bevel_tui.network.changed_fields import list_changed_fields
 
     founding = deployed.found.founding
@@ -170,13 +184,13 @@ def describe_unfinished(deployed: DeployedNetwork) -> str:
     if completed is None or completed.platform.type != network.platform.type:
         return sentence
     changes = [
-        f"{change.name} (before: {change.before})" if isinstance(change.before, str | int) else change.name
+        f"{change.name} (was {change.before})" if isinstance(change.before, str | int) else change.name
         for change in list_changed_fields(completed, network)
         if not change.key.endswith((".context", ".kubeconfig", ".managed"))
     ]
     if not changes:
         return sentence
-    return f"{sentence} Compared with the last complete deployment, it changes: {', '.join(changes)}."
+    return f"{sentence} Changed since the last complete deployment: {', '.join(changes)}."
 
 
 def write_show_command(found: FoundNetwork) -> str:

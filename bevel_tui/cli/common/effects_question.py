@@ -1,4 +1,4 @@
-"""The question before a deployment: it shows the effects that the gate has judged, and is not asked about a refused one."""
+"""Show a deployment's effects and ask for confirmation. A deployment that would be refused fails without a prompt."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ if TYPE_CHECKING:
 async def confirm_effects(
     question: str, network: Network, options: RunOptions, *, notes: Sequence[str] = (), remedy: str | None = None
 ) -> RunOptions:
-    """Show what a deployment would do, ask, and return the options for a run that does no more.
+    """Show a deployment's effects, ask for confirmation, and return options that limit the run to those effects.
 
-    Raises BevelError as `confirm` and `api.preview` do, and for a refusal.
+    Raises BevelError if the deployment would be refused, in addition to the errors of `confirm` and `api.preview`.
     """
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.effects import list_effect_lines
@@ -46,7 +46,7 @@ async def confirm_effects(
 
 
 def print_preview(network: Network, options: RunOptions, *, as_json: bool, wide: bool = True) -> Preview:
-    """Print what a deployment would do, and return it. `wide` lists each step. Raises BevelError."""
+    """Print and return a preview of the deployment. `wide` lists every step. Raises BevelError."""
     from bevel_tui.cli.output import changes
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.plan_summary import print_plan
@@ -62,20 +62,23 @@ def print_preview(network: Network, options: RunOptions, *, as_json: bool, wide:
 
 
 def needs_new_consent(view: RunView) -> bool:
-    """Whether a run has stopped before its changes, because they were no longer those that the user had confirmed."""
+    """Return whether the run stopped because its changes no longer matched those that the user confirmed.
+
+    If so, also tell the user that they need to confirm again.
+    """
     from bevel_tui.cli.output.text_stream import TextStream
 
     if view.finished is None or view.finished.code != Code.CONFIRMATION:
         return False
-    TextStream(sys.stderr).line("The network has changed since your answer, so bevel-tui asks again.")
+    TextStream(sys.stderr).line("The network has changed since you confirmed. Please confirm again.")
     return True
 
 
 def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
-    """Return the exit code for printed changes. Raises BevelError(DESTRUCTIVE) if a deployment would refuse them.
+    """Return the exit code for a preview's changes. Raises BevelError(DESTRUCTIVE) if a deployment would refuse them.
 
-    Records alone prove no loss if they do not identify these clusters, because somebody may have copied them. Without
-    `exit_code`, that is a warning.
+    Records that do not identify these clusters may have been copied, so on their own they don't prove that data would
+    be lost. That case is only a warning, unless `exit_code` is set.
     """
     _refuse_losses(changes, exit_code=exit_code)
     _refuse_impossible(changes)
@@ -83,12 +86,12 @@ def judge_changes(changes: Sequence[Change], *, exit_code: bool) -> int:
     if flags:
         raise BevelError(
             Code.DESTRUCTIVE,
-            "This deployment is blocked because it would delete network data, revoke certificates or stop a part of the ledger.",
+            "This deployment is blocked because it would delete network data, revoke certificates or stop part of the ledger.",
             remedy=f"Undo the change in the preset. If the change is intended, add: {flags}",
         )
     codes = ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle))
     if codes:
-        raise BevelError(Code.NOT_ADMITTED, f"The clusters would reject a part of this deployment ({codes}).")
+        raise BevelError(Code.NOT_ADMITTED, f"The clusters would reject part of this deployment ({codes}).")
     return ExitCode.CHANGES if exit_code and changes else ExitCode.OK
 
 
@@ -108,13 +111,13 @@ def _refuse_losses(changes: Sequence[Change], *, exit_code: bool) -> None:
 
 
 def _refuse_impossible(changes: Sequence[Change]) -> None:
-    hopeless = [change for change in changes if change.is_effect and change.group == "refuse" and not change.needs]
-    if hopeless:
+    impossible = [change for change in changes if change.is_effect and change.group == "refuse" and not change.needs]
+    if impossible:
         from bevel_tui.plan.decide.gate_table import IMPOSSIBLE
 
         raise BevelError(
             Code.DESTRUCTIVE,
             "This deployment is blocked because the change cannot be applied to a running network.",
-            details=tuple(f"{change.step}: {change.cause}" for change in hopeless),
+            details=tuple(f"{change.step}: {change.cause}" for change in impossible),
             remedy=IMPOSSIBLE,
         )

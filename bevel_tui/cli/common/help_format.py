@@ -1,4 +1,4 @@
-"""The layout of `--help`, and suggestions for wrong command names."""
+"""Format `--help` output, and suggest a command when the user mistypes one."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ import click
 from bevel_tui.cli.common import options
 from bevel_tui.cli.common.run_settings import require_valid_settings
 
-#: headings for shared options, and the options below each, in order
+#: Help headings for the shared options, each with its options in order.
 GROUPS = {
     "Network and clusters": ("preset", "own", "contexts", "namespaces", "kubeconfig"),
     "Charts": ("charts", "gateway_charts"),
@@ -19,7 +19,7 @@ GROUPS = {
 
 #: commands that are never suggested
 DESTRUCTIVE = frozenset({"destroy"})
-#: common wrong names, and the command that the user means
+#: Names that users commonly try, and the command they most likely mean.
 SYNONYMS = {
     "install": "deploy", "run": "deploy", "start": "deploy", "create": "deploy", "launch": "deploy",
     "init": "setup", "new": "setup", "wizard": "setup",
@@ -30,8 +30,8 @@ SYNONYMS = {
     "tui": "dashboard", "ui": "dashboard", "watch": "dashboard",
     "config": "paths", "settings": "paths",
 }  # fmt: skip
-#: words for removing a network; for these, no other command is suggested either
-_REMOVAL = frozenset({"delete", "remove", "rm", "down", "undeploy", "uninstall", "teardown", "purge", "stop"})
+#: Words that suggest removing a network. No command is suggested for these.
+_REMOVAL_WORDS = frozenset({"delete", "remove", "rm", "down", "undeploy", "uninstall", "teardown", "purge", "stop"})
 
 
 def _enable_debug_log(ctx: click.Context, _parameter: click.Parameter, is_on: bool) -> None:
@@ -52,15 +52,15 @@ _DEBUG = click.Option(
 
 
 class GroupedCommand(click.Command):
-    """A command whose `--help` groups its options. It also has `--debug`."""
+    """A command that groups its options in `--help` and accepts `--debug`."""
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
-        """The command's own parameters, then `--debug` and `--help`."""
+        """Return the command's own parameters, followed by `--debug` and `--help`."""
         parameters = super().get_params(ctx)
         return [*parameters[: len(self.params)], _DEBUG, *parameters[len(self.params) :]]
 
     def invoke(self, ctx: click.Context) -> Any:
-        """Run the command, and then show the bugs of its background tasks."""
+        """Run the command, then report any bugs in its background tasks."""
         from bevel_tui.bug_reports import show_background_bugs
 
         with show_background_bugs():
@@ -70,7 +70,7 @@ class GroupedCommand(click.Command):
         """List the command's own options, then the shared ones."""
         heading = {name: title for title, names in GROUPS.items() for name in names}
         rows: dict[str, list[tuple[str, str]]] = {title: [] for title in ("Options", *GROUPS)}
-        ctx.default_map = None  # show the built-in defaults: loading a settings file takes longer than the whole help
+        ctx.default_map = None  # show the built-in defaults, because loading the settings would slow down the help
         for parameter in self.get_params(ctx):
             record = parameter.get_help_record(ctx)
             if record is not None:
@@ -82,40 +82,40 @@ class GroupedCommand(click.Command):
 
 
 class ForgivingCommand(GroupedCommand):
-    """A command that also works with an invalid settings file. Its function may return an exit code."""
+    """A command that runs even if the settings file is invalid. Its callback may return an exit code."""
 
     def invoke(self, ctx: click.Context) -> object:
-        """Run the command, and exit."""
+        """Run the command and exit with the code that it returns."""
         ctx.exit(super().invoke(ctx) or 0)
 
 
 class ClickCommand(ForgivingCommand):
-    """A command. Raises BevelError if it needs settings from an invalid file; `--help` still works."""
+    """The standard command class. It raises BevelError if it needs an invalid settings file, except for `--help`."""
 
     def _has_network_options(self) -> bool:
         return any(parameter.name == "own" for parameter in self.params)
 
     def _takes_network(self) -> bool:
-        """Whether the command has the options for a network, and no argument of its own."""
+        """Return whether the command has the network options and no positional argument of its own."""
         has_argument = any(isinstance(parameter, click.Argument) for parameter in self.params)
         return not has_argument and self._has_network_options()
 
     def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
-        """The parts of the usage line."""
+        """Return the parts of the usage line, adding ``[FILE|NETWORK]`` if the command accepts it."""
         return [*super().collect_usage_pieces(ctx), *(["[FILE|NETWORK]"] if self._takes_network() else [])]
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Parse the arguments. The only argument of a command for a network is its preset file, or its name."""
+        """Parse the arguments, allowing a network command one positional argument: a preset file or a network name."""
         if not self._takes_network():
             return super().parse_args(ctx, args)
         ctx.allow_extra_args = True
         arguments = super().parse_args(ctx, args)
         if not ctx.resilient_parsing and len(arguments) > (ctx.params["preset"] is None):
-            raise click.UsageError(f"Got an extra argument ({arguments[-1]}). Specify one file or network.", ctx)
+            raise click.UsageError(f"Unexpected extra argument ({arguments[-1]}). Specify one file or network.", ctx)
         return arguments
 
     def invoke(self, ctx: click.Context) -> object:
-        """Run the command. A name that it got in the place of a file is looked up first."""
+        """Run the command. If it was given a network name instead of a file, look up that network first."""
         require_valid_settings(ctx)
         if ctx.args and self._takes_network():
             ctx.params["preset"] = ctx.args[0]
@@ -125,7 +125,7 @@ class ClickCommand(ForgivingCommand):
 
 
 class ClickGroup(GroupedCommand, click.Group):
-    """A command with subcommands. Each is listed with its whole first sentence."""
+    """A command group whose help shows the full first sentence of each subcommand's description."""
 
     command_class = ClickCommand
 
@@ -135,7 +135,7 @@ class ClickGroup(GroupedCommand, click.Group):
         self.format_commands(ctx, formatter)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the subcommands. Click would cut long descriptions."""
+        """List the subcommands without truncating long descriptions, as click does by default."""
         names = self.list_commands(ctx)
         subcommands = [(name, self.get_command(ctx, name)) for name in names]
         with formatter.section("Commands"):
@@ -144,28 +144,28 @@ class ClickGroup(GroupedCommand, click.Group):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """Find the command. The error for an unknown name suggests a similar one."""
+        """Resolve the command, suggesting a similar one if the name is unknown."""
         try:
             return super().resolve_command(ctx, args)
         except click.UsageError as error:
-            meant = suggest_command(args[0], self.list_commands(ctx))
-            hint = f"{ctx.command_path} {'--help' if ctx.parent else 'help all'} lists the commands."
-            if meant:
-                hint = f"Did you mean '{meant}'?"
+            suggestion = suggest_command(args[0], self.list_commands(ctx))
+            hint = f"To list the commands: {ctx.command_path} {'--help' if ctx.parent else 'help all'}"
+            if suggestion:
+                hint = f"Did you mean '{suggestion}'?"
             raise click.UsageError(f"{error.message} {hint}", ctx) from None
 
 
 def suggest_command(typed: str, commands: Iterable[str]) -> str | None:
-    """The command that the user probably means, by meaning or spelling.
+    """Return the command that the user most likely meant, based on synonyms or spelling.
 
-    It is never one of `DESTRUCTIVE`, because users may follow a suggestion without reading it.
+    Commands in `DESTRUCTIVE` are never suggested, because users may follow a suggestion without thinking.
     """
     import difflib
 
     typed = typed.lower()
     known_commands = list(commands)
-    if typed in _REMOVAL:
+    if typed in _REMOVAL_WORDS:
         return None
     close = difflib.get_close_matches(typed, known_commands, n=1)
-    meant = SYNONYMS.get(typed) or (close[0] if close else None)
-    return meant if meant in known_commands and meant not in DESTRUCTIVE else None
+    suggestion = SYNONYMS.get(typed) or (close[0] if close else None)
+    return suggestion if suggestion in known_commands and suggestion not in DESTRUCTIVE else None

@@ -1,4 +1,4 @@
-"""Options that several commands share. It also tests whether a full screen can be shown."""
+"""Define the options that commands share, load the network they select, and detect the terminal's capabilities."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ Command = TypeVar("Command", bound=Callable[..., object])
 
 
 class Duration(click.ParamType):  # type: ignore[type-arg]
-    """Seconds, or a Go duration: 90, 90s, 10m, 1h30m."""
+    """A duration, given in seconds or in Go syntax: 90, 90s, 10m, 1h30m."""
 
     name = "duration"
     _units = {"h": 3600.0, "m": 60.0, "s": 1.0, "": 1.0}  # noqa: RUF012 - never changed
 
     def convert(self, value: str | float, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        """Convert to seconds. Raises click's usage error."""
+        """Convert the duration to seconds, or raise a usage error."""
         if isinstance(value, int | float):
             return float(value)
         parts = re.findall(r"(\d+(?:\.\d+)?)([hms]?)", value)
@@ -42,13 +42,13 @@ class Duration(click.ParamType):  # type: ignore[type-arg]
 
 
 class Period(click.ParamType):  # type: ignore[type-arg]
-    """A number of days, weeks or hours: 90d, 12w, 36h. A number alone is days."""
+    """A period in days, weeks or hours: 90d, 12w, 36h. A bare number means days."""
 
     name = "period"
     _units = {"": 86400.0, "d": 86400.0, "w": 604800.0, "h": 3600.0}  # noqa: RUF012 - never changed
 
     def convert(self, value: str | float, param: click.Parameter | None, ctx: click.Context | None) -> float:
-        """Convert to seconds. Raises click's usage error."""
+        """Convert the period to seconds, or raise a usage error."""
         if isinstance(value, int | float):
             return float(value)
         match = re.fullmatch(r"(\d{1,6})([dwh]?)", value.strip())
@@ -57,16 +57,16 @@ class Period(click.ParamType):  # type: ignore[type-arg]
         return float(match[1]) * self._units[match[2]]
 
 
-#: formats that `-o` has in some command
+#: Every format that `-o` accepts in at least one command.
 _FORMATS = frozenset({"text", "wide", "json", "jsonl", "yaml", "md", "html"})
 _FORMAT = "format"
 
 
 class PlaceOrFormat(click.Path):
-    """The value of `-o` in commands that write files: one of their formats, for standard output, or a path.
+    """The type of `-o` in commands that write files. It accepts either a format (for stdout) or a path.
 
-    `-o` means a format in every command. The path is what it meant here at first, and still works; `--file` and
-    `--folder` are its names now. `chosen_format` returns the format.
+    In every command, `-o` selects a format. Paths are accepted for backward compatibility, but `--file` and `--folder`
+    are preferred. Use `chosen_format` to get the format.
     """
 
     def __init__(self, *formats: str, flag: str = "--file", file_okay: bool = True) -> None:
@@ -75,7 +75,7 @@ class PlaceOrFormat(click.Path):
         self._flag = flag
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        """A path; None for a format. Raises click's usage error for a format that the command lacks."""
+        """Return the path, or None if the value is a format. Raise a usage error for an unsupported format."""
         if value in self._formats and ctx is not None:
             ctx.meta[_FORMAT] = value
             return None
@@ -88,27 +88,27 @@ class PlaceOrFormat(click.Path):
 
 
 def chosen_format() -> str | None:
-    """The format that `-o` named, in commands whose `-o` is a `PlaceOrFormat`."""
+    """Return the format selected with `-o`, in commands where `-o` is a `PlaceOrFormat`."""
     chosen: str | None = click.get_current_context().meta.get(_FORMAT)
     return chosen
 
 
-#: `--as`, `--context`, `--namespace` and `--domain` are kept here until `load_network` uses them
+#: Keys in `ctx.meta` that hold `--as`, `--context`, `--namespace` and `--domain` for `load_network`.
 _OWN = "own"
 _CONTEXTS = "contexts"
 _NAMESPACES = "namespaces"
 _DOMAINS = "domains"
-#: seconds for a whole run without --timeout
+#: The default time limit for a whole run, in seconds.
 RUN_BUDGET = 3600.0
-#: the network that was found in the clusters is kept here
+#: Key in `ctx.meta` for the network found in the clusters.
 _FOUND = "found"
-#: the result of `get_left_alone` is kept here
+#: Key in `ctx.meta` for the result of `get_left_alone`.
 _LEFT_ALONE = "left alone"
 _NAME = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?")
 
 
 def options(*declared: Callable[[Command], Command]) -> Callable[[Command], Command]:
-    """Several options as one decorator, listed in this order."""
+    """Combine several options into one decorator, preserving their order."""
 
     def apply(command: Command) -> Command:
         for option in reversed(declared):
@@ -119,18 +119,18 @@ def options(*declared: Callable[[Command], Command]) -> Callable[[Command], Comm
 
 
 def complete_preset(ctx: click.Context, parameter: click.Parameter, incomplete: str) -> list[CompletionItem]:
-    """Completions for a shell: shipped presets that match, else files."""
+    """Return shell completions for matching shipped presets, falling back to file names."""
     from bevel_tui.network import shipped
 
     names = [CompletionItem(name) for name in shipped.names() if name.startswith(incomplete)]
     return names or [CompletionItem(incomplete, type="file")]
 
 
-def _keep_values(ctx: click.Context, parameter: click.Parameter, values: tuple[str, ...]) -> None:
+def _store_values(ctx: click.Context, parameter: click.Parameter, values: tuple[str, ...]) -> None:
     ctx.meta[str(parameter.name)] = values
 
 
-_kept_option = partial(click.option, multiple=True, expose_value=False, callback=_keep_values)
+_stored_option = partial(click.option, multiple=True, expose_value=False, callback=_store_values)
 only_preset = click.option(
     "--preset",
     metavar="FILE",
@@ -139,31 +139,31 @@ only_preset = click.option(
 )
 preset = options(
     only_preset,
-    _kept_option(
+    _stored_option(
         "--as",
         _OWN,
         metavar="ORG",
         help="An organization that you operate. Repeatable. Default: the organizations that the preset marks as managed.",
     ),
-    _kept_option(
+    _stored_option(
         "--context",
         _CONTEXTS,
         metavar="[CLUSTER=]CONTEXT",
         help="The kubeconfig context to use for a cluster in the preset. Repeatable.",
     ),
-    _kept_option(
+    _stored_option(
         "-n",
         "--namespace",
         _NAMESPACES,
         metavar="NAMESPACE",
         help="Like --as, but selects the organizations in this namespace. Repeatable.",
     ),
-    _kept_option(
+    _stored_option(
         "--domain",
         _DOMAINS,
         metavar="[CLUSTER=]DOMAIN",
         help="Domain for a cluster in the preset. Repeatable. If you specify `auto`, every cluster "
-        "without a custom domain uses host names derived from its gateway's address.",
+        "without a custom domain uses hostnames derived from its gateway's address.",
     ),
 )
 kubeconfig = click.option(
@@ -198,7 +198,7 @@ allow = click.option(
     metavar="NAME",
     multiple=True,
     help=(
-        "Allow a destructive change. The error message gives NAME, such as an organization, `genesis` or `version`. Repeatable."
+        "Allow a destructive change. The error message shows the NAME to use, such as an organization, `genesis` or `version`. Repeatable."
     ),
 )
 forget = click.option(
@@ -249,11 +249,11 @@ speed = click.option(
 
 
 def output(*formats: str, text: str | None = None) -> Callable[[Command], Command]:
-    """The option `-o`, with `text` as its help. The first format is the default."""
+    """Return an `-o` option with `text` as its help. The first format is the default."""
     return click.option("-o", "--output", type=click.Choice(formats), default=formats[0], show_default=True, help=text)
 
 
-#: the options of a deployment, except `preset`
+#: All deployment options except `preset`.
 deployment = options(
     click.option("--sandbox", is_flag=True, help="Rehearse on simulated clusters on this machine."),
     click.option(
@@ -278,10 +278,10 @@ deployment = options(
 
 
 def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None:
-    """Find the deployed network of this name (None: the only one) for `load_network`. Call it outside an event loop.
+    """Find the deployed network called `name` (or the only one, if None) and store it for `load_network`.
 
-    The name of a file or of a shipped preset is left to `load_network`, unless `prefers_deployed` and a network has that name.
-    Raises BevelError.
+    If the name matches a file or a shipped preset, `load_network` loads that instead, unless `prefers_deployed` is set
+    and a deployed network has the same name. Call this outside an event loop. Raises BevelError.
     """
     ctx = click.get_current_context()
     if ctx.params.get("sandbox") or ctx.params.get("local") or (name is not None and not _NAME.fullmatch(name)):
@@ -289,7 +289,7 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     from bevel_tui.network import shipped
 
     is_preset = name is not None and (Path(name).is_file() or name in shipped.names())
-    if is_preset and (not prefers_deployed or _read_named(_DOMAINS)):
+    if is_preset and (not prefers_deployed or _get_option_values(_DOMAINS)):
         return
     from bevel_tui.cli.common.deployed_network import NotDeployedError, find_deployed_network, refuse_unknown_name
 
@@ -310,15 +310,15 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
 
 
 def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
-    """Keep the network for `load_network`, and tell the user what was found. Raises BevelError."""
+    """Store the network for `load_network`, and tell the user what was found. Raises BevelError."""
     from bevel_tui.cli.common.deployed_network import describe_unfinished, refuse_uncertain_network
 
-    if _read_named(_DOMAINS):
-        raise click.UsageError("--domain needs a preset file.")
+    if _get_option_values(_DOMAINS):
+        raise click.UsageError("--domain requires a preset file.")
     found = deployed.found
-    has_operator = bool(_read_named(_OWN) or named_namespaces())
+    has_operator = bool(_get_option_values(_OWN) or named_namespaces())
     if ctx.info_name == "backup" and ctx.params["volumes"] == "none" and found.has_several_operators():
-        # it only reads, so it saves all that was deployed to the clusters that this machine reaches
+        # This backup is read-only, so it can cover every organization deployed to the reachable clusters.
         deployed = deployed.with_all_operated()
         has_operator = True
     ctx.meta[_FOUND] = deployed
@@ -330,12 +330,12 @@ def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
             _write_note(unfinished)
     if found.state == "unrecorded":
         _write_note(
-            "The clusters store only the preset of its first deployment. If you have changed it since, specify your file."
+            "The clusters store only the network's original preset. If you have changed it since, specify your file."
         )
 
 
 def _may_use_local(name: str) -> bool:
-    """Whether the network has local clusters, and the command line leads to no others. Raises BevelError."""
+    """Return whether the network has local clusters and the command line selects no others. Raises BevelError."""
     from bevel_tui.clusters.local_networks import find_by_context, read_local_network
 
     ctx = click.get_current_context()
@@ -348,25 +348,25 @@ def _may_use_local(name: str) -> bool:
 
 
 def _find_local_copy(name: str) -> str | None:
-    """The copy of the preset of a local network, for a name that no file has. Raises BevelError."""
+    """Return the path of a local network's saved preset, unless `name` is an existing file. Raises BevelError."""
     from bevel_tui.clusters.local_networks import locate_preset
 
     return str(locate_preset(name)) if _may_use_local(name) and not Path(name).is_file() else None
 
 
 def _choose_clusters(network: Network, *, local: bool) -> Network:
-    """The network in its local clusters, if the command means those. Raises BevelError."""
+    """Point the network at its local clusters if the command targets them. Raises BevelError."""
     from bevel_tui.clusters.local_networks import is_local
 
     ctx = click.get_current_context()
-    if not (local or is_local(network) or (not _describes_preset(ctx) and _may_use_local(network.name))):
+    if not (local or is_local(network) or (not _is_preset_only(ctx) and _may_use_local(network.name))):
         return network
     from bevel_tui.clusters.local.preset import has_other_clusters, use_local_clusters
 
     if has_other_clusters(network, ctx.params.get("kubeconfig")):
         if not local:
             return network
-        # the commands that are proposed afterwards must not lead to the preset's own clusters
+        # Suggested follow-up commands must target the local clusters, not the preset's own.
         clusters = use_local_clusters(network).clusters
         ctx.meta[_CONTEXTS] = tuple(f"{cluster.name}={cluster.context}" for cluster in clusters)
     elif not (local or is_local(network)):
@@ -374,28 +374,31 @@ def _choose_clusters(network: Network, *, local: bool) -> Network:
     return use_local_clusters(network)
 
 
-def _describes_preset(ctx: click.Context) -> bool:
-    """Whether the command reads no cluster."""
+def _is_preset_only(ctx: click.Context) -> bool:
+    """Return whether the command works from the preset alone, without reading any cluster."""
     if ctx.info_name == "plan":
         return not (ctx.params["diff"] or ctx.params["exit_code"])
     return ctx.info_name in ("export", "images")
 
 
 def is_name(preset: str, network: Network) -> bool:
-    """Whether `preset` is the name of the network or of a shipped preset, and so cannot have edits."""
+    """Return whether `preset` names the network or a shipped preset, rather than a file that may have edits."""
     from bevel_tui.network import shipped
 
     return preset.removesuffix(".yaml") in (network.name, *shipped.names()) and not Path(preset).is_file()
 
 
 def get_found_network() -> DeployedNetwork | None:
-    """The result of `look_up_network`. None if the command has a preset."""
+    """Return the network that `look_up_network` found, or None if the command uses a preset."""
     found: DeployedNetwork | None = click.get_current_context().meta.get(_FOUND)
     return found
 
 
 def require_preset(preset: str | None) -> str:
-    """The preset or, without one, the name of the only network in the clusters. Raises BevelError and click.UsageError."""
+    """Return `preset` or, if it is None, the name of the only deployed network.
+
+    Raises BevelError or click.UsageError.
+    """
     if preset is not None:
         return preset
     look_up_network(None)
@@ -406,11 +409,14 @@ def require_preset(preset: str | None) -> str:
 
 
 def load_network(preset: str | None, *, decide: bool = True, local: bool = False) -> Network:
-    """The Network of the current command: its preset, or that of the network that was found (None: the only one), with `--as`,
-    `-n`, `--context` and `--domain` applied. It is in its local clusters with `local`, or if those are the only ones that exist.
+    """Load the current command's Network, with `--as`, `-n`, `--context` and `--domain` applied.
 
-    With `decide`, domains `auto` and example domains are replaced by those that a deployment has decided. For this, clusters
-    are read. Commands that plan or deploy do it themselves. Raises BevelError.
+    The Network comes from the preset or from the deployed network that was found. If `preset` is None, the only
+    deployed network is used. The local clusters are used if `local` is set or if the preset's own clusters do not
+    exist.
+
+    With `decide`, the clusters are read to replace `auto` and example domains with the domains that a deployment chose.
+    Commands that plan or deploy do this themselves. Raises BevelError.
     """
     from bevel_tui import api
     from bevel_tui.cli.output.text_stream import TextStream
@@ -419,7 +425,7 @@ def load_network(preset: str | None, *, decide: bool = True, local: bool = False
     from bevel_tui.network.ownership import organizations_in
 
     preset = require_preset(preset)
-    own = _read_named(_OWN)
+    own = _get_option_values(_OWN)
     deployed = get_found_network()
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     if deployed is not None:
@@ -429,7 +435,7 @@ def load_network(preset: str | None, *, decide: bool = True, local: bool = False
         TextStream.preset_option = network.name + repeat_options(kubeconfig)
         return network
     source = preset if preset in shipped.names() else _find_local_copy(preset) or preset
-    network = api.load(source, own, named_contexts(), named_namespaces(), _read_named(_DOMAINS))
+    network = api.load(source, own, named_contexts(), named_namespaces(), _get_option_values(_DOMAINS))
     network = _choose_clusters(network, local=local)
     TextStream.preset_option = f"--preset {quoted(preset)}{repeat_options(kubeconfig)}"
     return _decide_domains(network, kubeconfig) if decide else network
@@ -448,10 +454,10 @@ def _decide_domains(network: Network, kubeconfig: str | None) -> Network:
 
 
 def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Network:
-    """The stored network for `--as` and `-n`, which hold for one command.
+    """Apply `--as` and `-n` to the stored network, for the current command only.
 
-    A deployment stores its preset and needs what the other organizations publish. So it keeps those that this operator
-    also runs, and only leaves them alone.
+    A deployment stores its preset, and needs what the other organizations publish. So for a deployment, this operator's
+    unselected organizations stay managed and are merely left unchanged.
     """
     from bevel_tui.cli.common.deployed_network import list_operated
     from bevel_tui.network.ownership import managed_organizations, seen_by
@@ -467,14 +473,17 @@ def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Networ
 
 
 def get_left_alone() -> tuple[str, ...]:
-    """The value of `RunOptions.left_alone` for the network that `load_network` has returned."""
+    """Return `RunOptions.left_alone` for the network that `load_network` returned."""
     left_alone: tuple[str, ...] = click.get_current_context().meta.get(_LEFT_ALONE, ())
     return left_alone
 
 
 def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
-    """The Network of a command that does not deploy: as its clusters store it, if they do. A preset then only says which
-    network is meant, and how to reach it. Otherwise as `load_network`. Raises BevelError."""
+    """Load the network as stored in its clusters, for commands that do not deploy.
+
+    A preset then only identifies the network and how to reach it. If the clusters have not stored the network, this
+    behaves like `load_network`. Raises BevelError.
+    """
     network = load_network(preset, decide=False)
     if get_found_network() is not None:
         return network
@@ -486,7 +495,7 @@ def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
     if deployed is not None and has_edits(network, deployed):
-        _write_note(f"{preset} differs from the deployed preset. This command uses the deployed one.")
+        _write_note(f"{preset} differs from the deployed preset, which this command uses instead.")
         _write_note("To see the difference: bevel-tui plan --preset FILE --diff")
     if decide and (deployed is None or deployed.has_undecided_domains):
         return _decide_domains(deployed or network, kubeconfig)
@@ -496,14 +505,17 @@ def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
 def choose_scope(
     snapshot_file: Path | None, preset: str | None
 ) -> tuple[list[Network], tuple[str, ...], tuple[str, ...]]:
-    """The networks, contexts and namespaces of a command that reads clusters or a snapshot. Raises BevelError and click.UsageError."""
+    """Return the networks, contexts and namespaces to inspect, for a command that reads clusters or a snapshot.
+
+    Raises BevelError or click.UsageError.
+    """
     contexts = named_contexts()
     namespaces = named_namespaces()
     if snapshot_file is not None and (preset or contexts or namespaces):
-        raise click.UsageError("--snapshot does not use a cluster: omit --preset, --context and -n.")
+        raise click.UsageError("--snapshot cannot be combined with --preset, --context or -n.")
     if preset is None or snapshot_file is not None:
         return [], contexts, namespaces
-    return [load_deployed(preset)], (), namespaces  # --context has chosen the contexts of its clusters
+    return [load_deployed(preset)], (), namespaces  # --context is already applied to the network
 
 
 def _write_note(text: str) -> None:
@@ -513,41 +525,41 @@ def _write_note(text: str) -> None:
 
 
 def repeat_options(kubeconfig: str | None = None, *, with_own: bool = True) -> str:
-    """The `--as`, `--context`, `-n` and `--domain` options of the current command and a `kubeconfig`, to repeat after the preset."""
+    """Format `kubeconfig` and the current `--as`, `--context`, `-n` and `--domain` options for a suggested command."""
     flags = [
-        ("--as", _read_named(_OWN) if with_own else ()),
+        ("--as", _get_option_values(_OWN) if with_own else ()),
         ("--context", named_contexts()),
         ("-n", named_namespaces()),
-        ("--domain", _read_named(_DOMAINS)),
+        ("--domain", _get_option_values(_DOMAINS)),
         ("--kubeconfig", [kubeconfig] if kubeconfig else []),
     ]
     return "".join(f" {flag} {quoted(value)}" for flag, values in flags for value in values)
 
 
 def named_contexts() -> tuple[str, ...]:
-    """The contexts of the current command. Without a preset, networks are searched in them."""
-    return _read_named(_CONTEXTS)
+    """Return the current command's --context values. Without a preset, these are searched for networks."""
+    return _get_option_values(_CONTEXTS)
 
 
 def named_namespaces() -> tuple[str, ...]:
-    """The namespaces of the current command. Without a preset, networks are searched in them."""
-    return _read_named(_NAMESPACES)
+    """Return the current command's --namespace values. Without a preset, these are searched for networks."""
+    return _get_option_values(_NAMESPACES)
 
 
-def _read_named(key: str) -> tuple[str, ...]:
+def _get_option_values(key: str) -> tuple[str, ...]:
     return tuple(click.get_current_context().meta.get(key, ()))
 
 
 def is_served() -> bool:
-    """Whether `textual serve` runs this program, over pipes."""
+    """Return whether bevel-tui is running under `textual serve`, which communicates over pipes."""
     return bool(os.environ.get("TEXTUAL_DRIVER"))
 
 
 def has_terminal() -> bool:
-    """Whether the program can ask questions and move the cursor."""
+    """Return whether there is an interactive terminal that supports prompts and cursor movement."""
     return sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM", "") not in ("", "dumb")
 
 
 def shows_screens() -> bool:
-    """Whether a full screen can be shown. Its frames and signs need UTF-8."""
+    """Return whether the full-screen interface can run. Its borders and symbols require UTF-8."""
     return is_served() or (has_terminal() and sys.stdout.encoding.lower() in ("utf-8", "utf8"))

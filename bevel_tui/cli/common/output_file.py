@@ -1,4 +1,4 @@
-"""A text that a command writes to a file of the user's choice, or to standard output."""
+"""Write a command's output to a file that the user chose, or to stdout."""
 
 from __future__ import annotations
 
@@ -13,15 +13,17 @@ from bevel_tui.records.text.text_files import replace_file
 
 
 def must_be_new(path: Path | None, *, force: bool) -> None:
-    """Raises BevelError(USAGE) for a file that exists and may not be overwritten: call it before any work begins."""
+    """Raise BevelError(USAGE) if the file exists and `force` is not set. Call this before starting any work."""
     if path is not None and path.exists() and not force:
         raise BevelError(
-            Code.USAGE, f"{path} exists", remedy="Choose another file, or add --force to overwrite the existing file."
+            Code.USAGE,
+            f"{path} already exists",
+            remedy="Choose another file, or add --force to overwrite the existing file.",
         )
 
 
 def write_preset(text: str, path: Path | None) -> None:
-    """Write a preset, as JSON after `-o json`. Raises BevelError(USAGE)."""
+    """Write a preset, converting it to JSON if `-o json` was given. Raises BevelError(USAGE)."""
     if chosen_format() == "json":
         import yaml
 
@@ -30,7 +32,7 @@ def write_preset(text: str, path: Path | None) -> None:
 
 
 def write_output(text: str, path: Path | None) -> None:
-    """Write to `path`, or to standard output without one. Raises BevelError(USAGE)."""
+    """Write `text` to `path`, or to stdout if `path` is None. Raises BevelError(USAGE)."""
     if path is None:
         click.echo(text, nl=False)
         return
@@ -38,5 +40,5 @@ def write_output(text: str, path: Path | None) -> None:
         replace_file(path, text)
     except OSError as error:
         raise BevelError(
-            Code.USAGE, f"{path} cannot be written: {error.strerror}", remedy="Name another file."
+            Code.USAGE, f"{path} cannot be written: {error.strerror}", remedy="Choose another file."
         ) from None

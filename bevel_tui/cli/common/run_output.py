@@ -1,4 +1,4 @@
-"""Show the events and the summary of a run. The commands that start one share this."""
+"""Show a run's events and summary. Shared by all commands that start a run."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def onto_path() -> tuple[NextStep, ...]:
-    """The command that puts bevel-tui on the PATH, if the shell would not find it. The other commands need it."""
+    """Return a next step that adds bevel-tui to PATH, if the shell would not find it for the other suggested commands."""
     from bevel_tui.views.next_steps import NextStep
 
     program = Path(sys.argv[0])
@@ -36,12 +36,12 @@ async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> 
 
     view = RunView()
 
-    async def seen() -> AsyncIterator[AnyEvent]:
+    async def track_events() -> AsyncIterator[AnyEvent]:
         async for event in events:
             view.apply(event)
             yield event
 
-    finished = await render(choose(output, colour=color), seen())
+    finished = await render(choose(output, colour=color), track_events())
     await asyncio.to_thread(save, view)
     return finished.exit_code, view
 

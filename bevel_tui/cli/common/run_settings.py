@@ -1,4 +1,7 @@
-"""The user's settings, as defaults of options and for the screens. Their model is only imported if the file exists."""
+"""Apply the user's settings to option defaults and to the TUI.
+
+The settings model is imported only if the settings file exists.
+"""
 
 from __future__ import annotations
 
@@ -17,15 +20,15 @@ SETTABLE = frozenset({"kubeconfig", "charts", "gateway_charts", "timeout", "colo
 
 
 class SettingsDefaults(Mapping[str, object]):
-    """Reads defaults from the settings file, for options that neither a flag nor the environment sets.
+    """Defaults from the settings file, for options not set by a flag or an environment variable.
 
-    The file is read when the first value is needed, so that `--version` never reads it. An invalid file gives no
-    values; `require_valid_settings` reports it, so that `--help` always works.
+    The file is loaded lazily, so `--version` never reads it. An invalid file provides no values and is reported later
+    by `require_valid_settings`, so `--help` always works.
     """
 
     def __init__(self, found: tuple[dict[str, object], BevelError | None] | None = None) -> None:
         self._found = found
-        #: the reason why the file is invalid
+        #: The error, if the file is invalid.
         self.problem: BevelError | None = None
 
     def __getitem__(self, name: str) -> object:
@@ -39,10 +42,10 @@ class SettingsDefaults(Mapping[str, object]):
         return iter(self._found[0] if self._found else ())
 
     def __len__(self) -> int:
-        return 1  # click treats an empty mapping as none
+        return 1  # click ignores an empty mapping
 
     def get(self, name: str, default: Any = None) -> Any:
-        """A setting. A subcommand asks for its part by name and gets the same object."""
+        """Return a setting or, when click looks up a subcommand's defaults by name, the same set of defaults."""
         return SettingsDefaults(self._found) if name in (*COMMANDS, "invoke", "query") else super().get(name, default)
 
 
@@ -57,7 +60,7 @@ def _read_file() -> dict[str, Any]:
 
 
 def _load_settings() -> tuple[dict[str, object], BevelError | None]:
-    """The settings, or the reason why the file is invalid."""
+    """Return the settings, or the error if the file is invalid."""
     try:
         return _read_file(), None
     except BevelError as error:
@@ -65,20 +68,24 @@ def _load_settings() -> tuple[dict[str, object], BevelError | None]:
 
 
 def require_valid_settings(ctx: click.Context) -> None:
-    """Raises BevelError if a value was needed and the file is invalid."""
+    """Raise BevelError if a setting was needed but the settings file is invalid."""
     if isinstance(ctx.default_map, SettingsDefaults) and ctx.default_map.problem is not None:
         raise ctx.default_map.problem
 
 
 def read_appearance() -> dict[str, Any]:
-    """Return the theme and the keymap, as arguments of an application. Raises BevelError for an invalid file."""
+    """Return the theme and keymap as keyword arguments for the app.
+
+    Raises BevelError if the settings file is invalid.
+    """
     return {name: value for name, value in _read_file().items() if name in ("theme", "keymap")}
 
 
 def read_run_settings() -> dict[str, Any]:
-    """Return the fields of `RunOptions` that the environment or the settings file sets. Raises click's usage error.
+    """Return the `RunOptions` fields set by environment variables or the settings file.
 
-    It is for the runs that screens and prompts start, because their commands have no options that click could fill in.
+    Runs started from screens and prompts need this, because their commands have no options for click to fill in. Raises
+    a click usage error for an invalid value.
     """
     in_file = SettingsDefaults()
     settings = {}

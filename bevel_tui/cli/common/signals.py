@@ -1,4 +1,4 @@
-"""What Ctrl+C and SIGTERM do to a command without a screen."""
+"""Handle Ctrl+C and SIGTERM in commands that do not use the full-screen interface."""
 
 from __future__ import annotations
 
@@ -14,9 +14,10 @@ if TYPE_CHECKING:
 
 @contextmanager
 def cancel_on_signals() -> Iterator[Cancellation]:
-    """Stop the run after Ctrl+C, SIGTERM, or when the terminal closes. A second Ctrl+C quits at once.
+    """Cancel the run on Ctrl+C, on SIGTERM, or when the terminal closes. A second Ctrl+C quits immediately.
 
-    The kernel and the shell may both report a closed terminal; this counts once. Under nohup it is ignored.
+    The kernel and the shell may both send SIGHUP for a closed terminal, so it only counts once. Under nohup it is
+    ignored.
     """
     from bevel_tui.clusters.stop_pause_retry import Cancellation
 

@@ -1,6 +1,6 @@
-"""What `status` and `diagnose` know so far, on a terminal. The result replaces it.
+"""Show partial results on the terminal while `status` or `diagnose` runs, until the final result replaces them.
 
-It shows counts and outages, but never a sign of success, because the checks have not ended.
+The preview shows counts and outages, but never reports success, because the checks have not finished.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 @contextmanager
 def open_preview() -> Iterator[Callable[[Snapshot], None] | None]:
-    """Yield a function that shows an incomplete snapshot on stderr. None if that is no terminal."""
+    """Yield a function that shows a partial snapshot on stderr, or None if stderr is not a terminal."""
     if not is_terminal(sys.stderr) or is_dumb(os.environ):
         yield None
         return
@@ -40,13 +40,13 @@ def open_preview() -> Iterator[Callable[[Snapshot], None] | None]:
 
 
 def describe_progress(snapshot: Snapshot) -> Iterator[str]:
-    """The lines about an incomplete snapshot."""
+    """Yield the progress lines for a partial snapshot."""
     for network in snapshot.networks:
         yield from _describe_network(snapshot, network)
-    yield f"Waiting for {_name_awaited(snapshot)} ..."
+    yield f"Waiting for {_describe_pending(snapshot)} ..."
 
 
-def _name_awaited(snapshot: Snapshot) -> str:
+def _describe_pending(snapshot: Snapshot) -> str:
     from bevel_tui.diagnosis.health.judge import judge_health
     from bevel_tui.diagnosis.health.model import name_nodes
 
@@ -61,7 +61,7 @@ def _name_awaited(snapshot: Snapshot) -> str:
     unchecked = [cluster.cluster for cluster in snapshot.clusters if cluster.cluster not in checked]
     if unchecked:
         return f"the reachability checks in {join_names(unchecked, most=3)}"
-    return "logs and measurements"
+    return "logs and metrics"
 
 
 def _describe_network(snapshot: Snapshot, network: NetworkFacts) -> Iterator[str]:
@@ -71,7 +71,7 @@ def _describe_network(snapshot: Snapshot, network: NetworkFacts) -> Iterator[str
     is_read = all(cluster.access.state != "connecting" for cluster in snapshot.clusters)
     has_outage = health.answer != "unknown" and (health.stopped or health.blocked or health.broken_links)
     yield f"Network {network.name} ({network.platform})"
-    yield f"Ledger  {health.sentence if is_read and has_outage else 'asking the nodes ...'}"
+    yield f"Ledger  {health.sentence if is_read and has_outage else 'querying nodes ...'}"
     for cluster in snapshot.clusters:
         if cluster.cluster in network.clusters:
             states = [state.state for state in health.nodes if state.cluster == cluster.cluster]

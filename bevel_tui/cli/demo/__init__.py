@@ -1,4 +1,4 @@
-"""`bevel-tui demo`: the real engine and screens on simulated clusters, which end with the command."""
+"""`bevel-tui demo`: runs the real engine and screens against simulated clusters that stop when the command exits."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.ui.demo import DemoApp
 
-#: each cluster has half of the validators, so the ledger stops without the link
+#: Each cluster has half of the validators, so the ledger stops when the link between them is cut.
 PRESET = """
 apiVersion: bevel-tui/v1
 kind: Network
@@ -31,17 +31,17 @@ organizations:
   - {name: maker, cluster: east, besu: {validators: 2, members: 0}}
   - {name: carrier, cluster: west, besu: {validators: 2, members: 0}}
 """
-#: simulated time runs faster, so that the demo takes about a minute
+#: Speed up simulated time, so that the demo takes about a minute.
 SPEED = 5.0
-#: seconds between two rounds of checks, so that the dashboard soon shows the recovery
+#: Seconds between rounds of checks. It is short so that the dashboard shows the recovery quickly.
 PROBE = 5.0
 
 
 @click.command(cls=help_format.ClickCommand)
 def command() -> int:
-    """Deploy a network to two simulated clusters, find the cause of a fault, and see the network recover.
+    """Deploy a network to two simulated clusters, diagnose a fault, and watch the network recover.
 
-    The demo needs no cluster, starts no container and does not use the Internet. Without a terminal, it prints plain text.
+    The demo needs no cluster, containers or Internet access. Without a terminal, it prints plain text.
 
     \b
     Examples:
@@ -63,7 +63,7 @@ def command() -> int:
 
 
 def build_app(network: Network) -> DemoApp:
-    """The application with the demo's screens. Raises BevelError for invalid settings."""
+    """Build the app that shows the demo's screens. Raises BevelError if the settings are invalid."""
     from bevel_tui.cli.dashboard import build_screen
     from bevel_tui.cli.setup import build_hooks
     from bevel_tui.sandbox.practice import set_partition

@@ -1,4 +1,4 @@
-"""The demo without a terminal: the same stages, as lines."""
+"""Run the stages of the demo as plain text, for when there is no terminal."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.sandbox.practice import set_partition, simulate_clusters
 from bevel_tui.views.state import RunView
 
-#: seconds until the diagnosis must have followed a change of the firewall; long for busy machines
-_PATIENCE = 300.0
-#: seconds between two rounds of checks
-_PROBE = 10.0
-_NEXT = (
-    ("bevel-tui", "the wizard, for your clusters or new ones on this machine"),
-    ("bevel-tui presets", "examples to start from"),
+#: How long to wait for the diagnosis to reflect a firewall change. It is generous to allow for busy machines.
+_TIMEOUT_SECONDS = 300.0
+#: Seconds between rounds of checks.
+_PROBE_INTERVAL = 10.0
+_NEXT_STEPS = (
+    ("bevel-tui", "set up a network on your clusters or on this machine"),
+    ("bevel-tui presets", "list examples to start from"),
 )
 
 
 async def print_demo(network: Network, speed: float) -> int:
-    """Return the exit code. Raises BevelError."""
+    """Run the demo with plain-text output, and return the exit code. Raises BevelError."""
     printer = results()
     printer.line(("1. Deploy Besu to two simulated clusters, and send a transaction", "bold"))
     async with simulate_clusters(network, speed=speed) as (simulated, kubeconfig):
@@ -41,24 +41,24 @@ async def print_demo(network: Network, speed: float) -> int:
             summary.write(printer, view)
             return view.finished.exit_code if view.finished else ExitCode.FAILED
         short_summary.write(printer, view, view.finished)
-        async with api.watch([simulated], kubeconfig=kubeconfig, probe=_PROBE) as watching:
+        async with api.watch([simulated], kubeconfig=kubeconfig, probe=_PROBE_INTERVAL) as watching:
             snapshots = watching.snapshots()
-            _print_heading(printer, "2. Cut the link between the clusters, and look for the cause")
+            _print_heading(printer, "2. Cut the link between the clusters, and diagnose the fault")
             await set_partition(kubeconfig, is_cut=True)
             broken = await _wait_for(snapshots, lambda found: any(root.code == "NET-PARTITION" for root in found.roots))
             print_causes(printer, broken)
-            _print_heading(printer, "3. Remove the firewall, and wait for the network")
+            _print_heading(printer, "3. Remove the firewall, and wait for the network to recover")
             await set_partition(kubeconfig, is_cut=False)
             await _wait_for(snapshots, lambda found: not found.findings)
-            printer.line(("No problem found.", "green"))
+            printer.line(("No problems found.", "green"))
     print_next_steps(printer)
     return ExitCode.OK
 
 
 def print_next_steps(printer: TextStream) -> None:
-    """Say how to go on after the demo."""
+    """Suggest commands to try after the demo."""
     _print_heading(printer, "The simulated clusters are gone. Next:")
-    for command, purpose in _NEXT:
+    for command, purpose in _NEXT_STEPS:
         printer.line(f"  {command:<18} {purpose}")
 
 
@@ -69,11 +69,11 @@ def _print_heading(printer: TextStream, text: str) -> None:
 
 async def _wait_for(snapshots: AsyncIterator[Snapshot], is_reached: Callable[[Diagnosis], bool]) -> Diagnosis:
     try:
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_TIMEOUT_SECONDS):
             while not is_reached(diagnosis := api.diagnose(await anext(snapshots))):
                 pass
     except TimeoutError:
         raise BevelError(
-            Code.TIMEOUT, "The diagnosis did not notice in time that the simulated firewall had changed."
+            Code.TIMEOUT, "Timed out waiting for the diagnosis to detect the simulated firewall change."
         ) from None
     return diagnosis

@@ -1,4 +1,4 @@
-"""Endpoints as users know them: the address at which each organization's applications connect, and the node behind a URL."""
+"""Format endpoints for display: the address that each organization's applications use, and the node behind a URL."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ if TYPE_CHECKING:
 
 
 def list_main_addresses(endpoints: Iterable[EndpointSummary]) -> list[str]:
-    """One aligned line for each organization."""
+    """Return one aligned line per organization, showing its main address."""
     main = [endpoint for endpoint in endpoints if endpoint.is_main]
     width = max((len(endpoint.organization) for endpoint in main), default=0)
     return [f"{e.organization:<{width}}  {e.url}{'' if e.exposed else ' (inside the cluster)'}" for e in main]
 
 
 def name_target(target: str, endpoints: Iterable[EndpointSummary]) -> str:
-    """The node that answers at a check's target, such as ``peer0 of carrier``. Without one, the target itself."""
+    """Return the node that serves a check's target, such as ``carrier/peer0``, or the target itself if none does."""
     for endpoint in endpoints:
         step = endpoint.id.rpartition("/")[0]
         if step and split_target(endpoint.url) == split_target(target):
-            return f"{step.rpartition('/')[2]} of {endpoint.organization}"
+            return f"{endpoint.organization}/{step.rpartition('/')[2]}"
     return target

@@ -13,15 +13,16 @@ from bevel_tui.views.state_labels import plural
 from bevel_tui.views.time_formats import format_time_left
 
 JSON_VERSION = 1
-_HEADS = ("ENDS", "LEFT", "CLUSTER", "ORGANIZATION", "SECRET", "CERTIFICATE")
-#: seconds below which the remaining time is red
-_RED = 30 * 86400.0
+_HEADERS = ("EXPIRES", "LEFT", "CLUSTER", "ORGANIZATION", "SECRET", "CERTIFICATE")
+#: A certificate with fewer seconds than this remaining is shown in red.
+_CRITICAL_SECONDS = 30 * 86400.0
 _COMMON_NAME = re.compile(r"(?:^|,)CN=((?:\\.|[^,\\])+)")
 
 
 def to_json(expiry: Expiry, within: float | None) -> str:
-    """The document `version`, `missing`, `certificates`. Each certificate has `not_after` and `left` in seconds and
-    `ends` as a date.
+    """Return a JSON document with the keys `version`, `missing` and `certificates`.
+
+    Each certificate has `not_after` and `left` in seconds, and its expiry date in `ends`.
     """
     shown_certificates = expiry.certificates if within is None else expiry.within(within)
     rows = [{"ends": format_day(shown.not_after), **dataclasses.asdict(shown)} for shown in shown_certificates]
@@ -29,12 +30,12 @@ def to_json(expiry: Expiry, within: float | None) -> str:
 
 
 def text(printer: TextStream, expiry: Expiry, within: float | None) -> None:
-    """A row for each certificate, the earliest end first. Then the Secrets that could not be read."""
+    """Print one row per certificate, sorted by expiry, followed by the Secrets that could not be read."""
     shown_certificates = expiry.certificates if within is None else expiry.within(within)
     rows = [_certificate_cells(certificate) for certificate in shown_certificates]
     if rows:
-        widths = [max(len(row[column]) for row in (_HEADS, *rows)) for column in range(len(_HEADS) - 1)]
-        printer.line((_join_cells(_HEADS, widths), "bold"))
+        widths = [max(len(row[column]) for row in (_HEADERS, *rows)) for column in range(len(_HEADERS) - 1)]
+        printer.line((_join_cells(_HEADERS, widths), "bold"))
         for certificate, row in zip(shown_certificates, rows, strict=True):
             printer.line((_join_cells(row, widths), _certificate_style(certificate)))
         printer.line("")
@@ -72,4 +73,6 @@ def _join_cells(cells: tuple[str, ...], widths: list[int]) -> str:
 
 
 def _certificate_style(certificate: Certificate) -> str:
-    return "red" if certificate.left < _RED else "yellow" if certificate.left < SOON else ""
+    if certificate.left < _CRITICAL_SECONDS:
+        return "red"
+    return "yellow" if certificate.left < SOON else ""

@@ -1,4 +1,4 @@
-"""The complete output of `bevel-tui plan --diff`, for `-o wide` and as JSON. `plan_summary` has the default one."""
+"""The full output of `bevel-tui plan --diff`, for `-o wide` and JSON. See `plan_summary` for the default output."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
 
 _TITLES = {"add": "To add", "change": "To change", "remove": "To remove", "refuse": "Refused"}
-#: the most values that are shown for a step; the others are counted
+#: The maximum number of values shown per step. The rest are only counted.
 SHOWN = 20
 
 
 def to_json(network: str, preview: Preview) -> str:
-    """A document with all effects and changes. `needs` lists the names that --allow-destructive must have."""
+    """Return all effects and changes as JSON. A change's `needs` is the name to pass to --allow-destructive."""
     effects = [
         {
             "code": each.code,
@@ -38,7 +38,7 @@ def to_json(network: str, preview: Preview) -> str:
 
 
 def text(network: str, preview: Preview) -> str:
-    """The effects, then the changes in groups: a line for each step, with the values that differ below."""
+    """Format the effects and then the grouped changes, with one line per step followed by its changed values."""
     state = "was changed manually" if preview.manual_changes else "matches its preset"
     lines = [f"Network {network} {state}. Nothing would change."]
     if preview.changes:
@@ -49,10 +49,10 @@ def text(network: str, preview: Preview) -> str:
 
 
 def list_remarks(network: str, preview: Preview) -> Iterator[str]:
-    """The lines about what a deployment would leave as it is: manual changes and available corrections."""
+    """Yield lines describing what a deployment would not touch: manual changes and available corrections."""
     if preview.manual_changes:
         yield from preview.manual_changes
-        yield f"To undo a change, act on its object in: bevel-tui dashboard {network}"
+        yield f"To undo a change, select its object in: bevel-tui dashboard {network}"
     if preview.corrections:
         yield "Available corrections (add --corrections to apply them; nodes restart one at a time):"
     for each in preview.corrections:
@@ -77,7 +77,7 @@ def _change_lines(changes: Sequence[Change]) -> Iterator[str]:
 
 
 def _list_details(change: Change, shown_at: dict[tuple[Difference, ...], str]) -> Iterator[str]:
-    """`shown_at` remembers the step at which values were printed."""
+    """Yield a change's detail lines. `shown_at` tracks where each set of values was printed, to avoid repeating it."""
     if change.differences and change.differences in shown_at:
         yield f"the same values as {shown_at[change.differences]}"
     else:
@@ -86,4 +86,4 @@ def _list_details(change: Change, shown_at: dict[tuple[Difference, ...], str]) -
         if len(change.differences) > SHOWN:
             yield f"and {len(change.differences) - SHOWN} more values"
     if change.needs:
-        yield f"needs --allow-destructive {change.needs}"
+        yield f"requires --allow-destructive {change.needs}"

@@ -1,4 +1,4 @@
-"""The output of `bevel-tui check --watch`: all results once, then only changes, each with the time of day."""
+"""The output of `bevel-tui check --watch`: all results once, then only timestamped changes."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ Key = tuple[str, str, str, str]
 
 
 class CheckWatcher:
-    """Remembers the results of the last round. It only appends lines, so it works on terminals and in pipes."""
+    """Prints what changed between rounds of checks. It only appends lines, so it works in terminals and pipes."""
 
     def __init__(
         self,
@@ -33,14 +33,14 @@ class CheckWatcher:
         self._wide = wide
         self._now = now
         self._known: dict[Key, CheckResult] | None = None
-        self._trouble = ""
+        self._last_error = ""
 
     def round(self, results: Sequence[CheckResult], *, simulated: Sequence[str] = ()) -> None:
-        """Print the results of a round: all of the first one, later only changes."""
+        """Print all results for the first round, and only the changes for later rounds."""
         current = {(r.id, r.cluster, r.target, r.vantage): r for r in results}
         previous = self._known
         self._known = current
-        self._trouble = ""
+        self._last_error = ""
         if previous is None:
             checks.text(self._printer, results, simulated=simulated, wide=self._wide)
             return
@@ -55,9 +55,9 @@ class CheckWatcher:
             self._printer.line(f"{self._time()}  Checks: {checks.counts_in_words(results)}")
 
     def trouble(self, words: str) -> None:
-        """Print once that the clusters could not be read, and why."""
-        if words != self._trouble:
-            self._trouble = words
+        """Print why the clusters could not be read, unless the same reason was just printed."""
+        if words != self._last_error:
+            self._last_error = words
             self._printer.line((f"{self._time()}  {words}", style("failed")))
 
     def _line(self, result: CheckResult, what: str, *, is_current: bool = True) -> None:
@@ -76,5 +76,5 @@ class CheckWatcher:
 def _has_changed(before: CheckResult | None, now: CheckResult) -> bool:
     if before is None or before.status != now.status:
         return True
-    # a successful check has other numbers each time (blocks, milliseconds), which is no change
+    # A passing check reports different numbers each time (blocks, milliseconds), which doesn't count as a change.
     return now.status == "failed" and (before.code, before.summary) != (now.code, now.summary)

@@ -1,7 +1,7 @@
 """The output of `bevel-tui check`: the reachability table, a list of all checks, or JSON.
 
-The table fits one screen, also if many checks fail. `-o wide` has every check with its evidence, and the connections
-between the clusters: a row is the cluster of the pod that tested, a column the tested gateway.
+The table fits on one screen even if many checks fail. `-o wide` shows every check with its evidence, and a connectivity
+matrix with a row for each source cluster and a column for each target gateway.
 """
 
 from __future__ import annotations
@@ -26,22 +26,22 @@ from bevel_tui.views.text_width import Canvas, wrap
 JSON_VERSION = 1
 
 _ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
-#: lines of a small terminal that remain beside the Ledger line, the counts and the shell's prompt
-_SCREEN = 18
-#: the most lines of the table, with and without a failure
+#: Lines available on a small terminal after the Ledger line, the counts and the shell prompt.
+_AVAILABLE_LINES = 18
+#: Maximum height of the table, with and without a failure.
 _SHORT_TABLE = 8
 _LONG_TABLE = 14
-#: the most facts of evidence for one problem
-_EVIDENCE = 3
+#: Maximum number of evidence items shown per problem.
+_MAX_EVIDENCE = 3
 
 
 def verdict(results: Iterable[CheckResult]) -> ExitCode:
-    """0 if no check has failed, 5 otherwise. Warnings do not count."""
+    """Return exit code 5 if any check failed, or 0 otherwise. Warnings are ignored."""
     return ExitCode.UNREACHABLE if any(result.status == "failed" for result in results) else ExitCode.OK
 
 
 def counts_in_words(results: Iterable[CheckResult]) -> str:
-    """``26 ok, 1 warning, 2 failed``."""
+    """Summarize the results as, for example, ``26 ok, 1 warning, 2 failed``."""
     counts = Counter(result.status for result in results)
     return ", ".join(f"{counts[state]} {word(state)}" for state in _ORDER if counts[state]) or "none"
 
@@ -49,7 +49,7 @@ def counts_in_words(results: Iterable[CheckResult]) -> str:
 def text(
     printer: TextStream, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False
 ) -> None:
-    """Print the answer, the table and the problems. `wide` prints each check instead."""
+    """Print the overall result, the table and the problems or, with `wide`, every check."""
     if wide:
         _print_all(printer, results, simulated)
     else:
@@ -59,7 +59,7 @@ def text(
 
 
 def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> None:
-    """Print the answer, the Ledger line, the table from the first origin with a failure, and the first problems."""
+    """Print the overall result, the Ledger line, the table for the first failing origin, and the first few problems."""
     canvas = Canvas(printer.width - 1 if printer.width else 79, unicode=printer.unicode)
     rows_by_origin = list_rows_by_origin(results)
     answer = host_table.draw_answer(rows_by_origin, canvas)
@@ -69,11 +69,13 @@ def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> N
     print_ledger_line(printer, results)
     for line in table:
         printer.line(*line)
-    _print_problems(printer, host_table.list_check_problems(results), canvas, _SCREEN - len(answer) - len(table))
+    _print_problems(
+        printer, host_table.list_check_problems(results), canvas, _AVAILABLE_LINES - len(answer) - len(table)
+    )
 
 
 def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Canvas, room: int) -> None:
-    """Print the first problem, and those that fit into `room` lines with it."""
+    """Print as many problems as fit in `room` lines, and always at least one."""
     shown: list[Problem] = []
     for problem in problems:
         needed = len(draw_problem(problem, canvas, evidence=False))
@@ -81,9 +83,9 @@ def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Ca
             break
         shown.append(problem)
         room -= needed
-    for problem in shown:  # the lines that remain go to the evidence, which often holds the reason
+    for problem in shown:  # use the remaining lines for evidence, which often shows the cause
         evidence: list[str] = []
-        for fact in problem.evidence[:_EVIDENCE]:
+        for fact in problem.evidence[:_MAX_EVIDENCE]:
             needed = len(wrap(canvas, f"  | {fact}", hang=4))
             if needed <= room or (problem is shown[0] and not evidence):
                 evidence.append(fact)
@@ -102,7 +104,7 @@ def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list
     rows = [row for row in rows_by_origin[shown] if row.host]
     has_failed = "failed" in states.values()
     if has_failed and not any(row.state == "failed" for row in rows):
-        return []  # the failure is not about a host name, so the problem needs the room
+        return []  # the failure isn't about a hostname, so leave the space for the problem
     lines = _fit_table(rows, canvas, _SHORT_TABLE if has_failed else _LONG_TABLE) if rows else []
     return [(), *wrap(canvas, *_draw_origins(shown, rows_by_origin, canvas)), *lines, ()]
 
@@ -118,10 +120,10 @@ def _draw_origins(shown: str, rows_by_origin: host_table.RowsByOrigin, canvas: C
 
 
 def _fit_table(rows: list[HostRow], canvas: Canvas, most: int) -> list[Line]:
-    """At most `most` lines: all names, or else equal ones folded, or else the first clusters."""
-    table = _draw_uncut(rows, canvas)
+    """Fit the table into `most` lines by collapsing identical rows and then, if necessary, dropping the last clusters."""
+    table = _draw_untruncated(rows, canvas)
     if len(table) > most:
-        table = _draw_uncut(fold_rows(rows), canvas)
+        table = _draw_untruncated(fold_rows(rows), canvas)
     lines = [entry.line for entry in table]
     if len(lines) <= most:
         return lines
@@ -130,8 +132,11 @@ def _fit_table(rows: list[HostRow], canvas: Canvas, most: int) -> list[Line]:
     return [*lines[: last + 1], ((f"   and more names in {plural(len(hidden), 'cluster')}", "dim"),)]
 
 
-def _draw_uncut(rows: Sequence[HostRow], canvas: Canvas) -> list[host_table.TableLine]:
-    """The table, with the state in place of each answer that would be cut off. Problems follow it in full."""
+def _draw_untruncated(rows: Sequence[HostRow], canvas: Canvas) -> list[host_table.TableLine]:
+    """Draw the table, replacing any result that would be truncated with its state.
+
+    Problems are printed in full later.
+    """
     fitting = [
         row if row.answer in strip_styles(line) else replace(row, answer=word(row.state))
         for line, row in host_table.draw_table(rows, canvas)
@@ -170,20 +175,20 @@ def _print_result(printer: TextStream, result: CheckResult, width: int) -> None:
 
 
 def print_matrix(printer: TextStream, results: Sequence[CheckResult]) -> None:
-    """Print the table of connections; nothing if no pod has tested. Long cluster names become numbers."""
+    """Print the connectivity matrix, if any in-cluster checks ran. Long cluster names are replaced by numbers."""
     matrix = cells(results)
     if not matrix:
         return
     columns = list(dict.fromkeys(cluster for row in matrix.values() for cluster in row))
     first = max(len(name) for name in (*matrix, "from \\ to"))
     width = max(7, *(len(name) for name in columns)) + 4
-    heads = columns
-    printer.line(("Between the clusters", "bold"))
+    headers = columns
+    printer.line(("Between clusters", "bold"))
     if first + 2 + (width + 2) * len(columns) > 100:
-        heads = [f"[{number}]" for number in range(1, len(columns) + 1)]
+        headers = [f"[{number}]" for number in range(1, len(columns) + 1)]
         width = 11
-        printer.line("  " + "  ".join(f"{head} {name}" for head, name in zip(heads, columns, strict=True)))
-    printer.line(f"  {'from / to':<{first}}  " + "".join(f"{head:<{width}}" for head in heads).rstrip())
+        printer.line("  " + "  ".join(f"{head} {name}" for head, name in zip(headers, columns, strict=True)))
+    printer.line(f"  {'from / to':<{first}}  " + "".join(f"{head:<{width}}" for head in headers).rstrip())
     for row, states in matrix.items():
         printer.line(f"  {row:<{first}}  ", *_draw_cells(printer, [states.get(column) for column in columns], width))
 
@@ -201,7 +206,7 @@ def to_json(
     exit_code: int | None = None,
     indent: int | None = 2,
 ) -> str:
-    """The document of docs/reference/reachability.md. With `indent` None it is one line."""
+    """Return the JSON document described in docs/reference/reachability.md, on one line if `indent` is None."""
     counts = Counter(result.status for result in results)
     document = {
         "version": JSON_VERSION,

@@ -1,4 +1,4 @@
-"""Chooses how a run is shown: JSON lines, a live view, or plain lines."""
+"""Choose how to display a run: as JSON lines, a live view or plain lines."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, TextIO
 
 from bevel_tui.cli.output.text_stream import TextStream, is_dumb, is_terminal, wants_colour
 
-if TYPE_CHECKING:  # it loads the events, which `results` does not need
+if TYPE_CHECKING:  # this imports the events, which `results` does not need
     from bevel_tui.cli.output.renderer import Renderer
 
 
@@ -21,10 +21,10 @@ def choose(
     stderr: TextIO | None = None,
     environ: Mapping[str, str] | None = None,
 ) -> Renderer:
-    """The renderer for ``-o text|plain|jsonl``.
+    """Return the renderer for ``-o text|plain|jsonl``.
 
-    The live view needs a terminal on both stdout and stderr that can move its cursor. Progress goes to stderr, JSON
-    lines go to stdout. NO_COLOR only removes the colours.
+    The live view requires both stdout and stderr to be terminals that support cursor movement. Progress goes to stderr,
+    and JSON lines go to stdout. NO_COLOR only disables colors.
     """
     out = stdout or sys.stdout
     err = stderr or sys.stderr
@@ -39,7 +39,7 @@ def choose(
 
         from bevel_tui.cli.output.live import LiveView
 
-        # the colour is decided above; rich must only find out the size
+        # Color is decided above, so rich only needs to detect the size.
         size = {name: env[name] for name in ("COLUMNS", "LINES") if name in env}
         console = Console(
             file=err,
@@ -57,6 +57,6 @@ def choose(
 def results(
     *, colour: str = "auto", stdout: TextIO | None = None, environ: Mapping[str, str] | None = None
 ) -> TextStream:
-    """The stream for results: summary, checks, plan."""
+    """Return the stdout stream for results, such as a summary, checks or a plan."""
     out = stdout or sys.stdout
     return TextStream(out, wants_colour(colour, out, os.environ if environ is None else environ))

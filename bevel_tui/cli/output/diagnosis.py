@@ -1,7 +1,7 @@
 """The output of `bevel-tui diagnose`: text or JSON.
 
-The text is short enough to paste into a chat: the answer, then each cause in four lines. `-o wide` adds the evidence and the
-consequences.
+The text is short enough to paste into a chat, with the overall result followed by four lines per cause. `-o wide` adds
+the evidence and consequences.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ from bevel_tui.views.finding_subject import name_cause, name_subject
 from bevel_tui.views.problems import list_paragraphs
 from bevel_tui.views.state_labels import few, plural
 
-#: without `-o wide`, the most causes with their fix, and the most with one line
-_EXPLAINED = 3
-_LISTED = 5
+#: Without `-o wide`, how many causes are shown with their fix, and how many more get a single line.
+_MAX_EXPLAINED = 3
+_MAX_LISTED = 5
 
 
 def to_json(
     diagnosis: Diagnosis, *, clusters: Sequence[Mapping[str, object]], ledgers: Sequence[CheckResult] = ()
 ) -> str:
-    """A document with the clusters that were read and all findings. `summary` is the cause in one short sentence."""
+    """Return a JSON document with the clusters that were read and all findings, each with a one-sentence `summary`."""
     findings = [
         {
             "id": finding.id,
@@ -44,7 +44,10 @@ def to_json(
 
 
 def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = False) -> None:
-    """Print the root causes. Without `wide`, only the first one of a code has its fix, and warnings give way to errors."""
+    """Print the root causes.
+
+    Without `wide`, a fix is shown only for the first cause with each code, and errors take precedence over warnings.
+    """
     groups = group_by_cause(diagnosis.roots)
     explained = groups if wide else _choose_explained(groups)
     others = [group for group in groups if group not in explained]
@@ -57,13 +60,13 @@ def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = Fals
             _print_consequences(printer, [below for root in group for below in list_consequences(diagnosis, root)])
     if others:
         printer.line("")
-    for number, group in enumerate(others[:_LISTED], start=len(explained) + 1):
+    for number, group in enumerate(others[:_MAX_LISTED], start=len(explained) + 1):
         root = group[0]
         sign = printer.sign(root.severity)
         printer.line(f"{number}. ", sign, f"{name_cause(root)}: {name_places(group)}", (f"  [{root.code}]", "dim"))
-    if len(others) > _LISTED:
-        printer.line(f"   and {len(others) - _LISTED} more")
-    printer.begin_section((_point_to_more(diagnosis, wide=wide, has_others=bool(others)), "dim"))
+    if len(others) > _MAX_LISTED:
+        printer.line(f"   and {len(others) - _MAX_LISTED} more")
+    printer.begin_section((_format_details_hint(diagnosis, wide=wide, has_others=bool(others)), "dim"))
 
 
 def _choose_explained(groups: Sequence[list[Finding]]) -> list[list[Finding]]:
@@ -71,7 +74,7 @@ def _choose_explained(groups: Sequence[list[Finding]]) -> list[list[Finding]]:
     for group in groups:
         if group[0].severity == groups[0][0].severity:
             by_code.setdefault(group[0].code, group)
-    return list(by_code.values())[:_EXPLAINED]
+    return list(by_code.values())[:_MAX_EXPLAINED]
 
 
 def _print_consequences(printer: TextStream, consequences: Sequence[Finding]) -> None:
@@ -81,9 +84,9 @@ def _print_consequences(printer: TextStream, consequences: Sequence[Finding]) ->
         printer.line(f"   {arrow} {group[0].code} {subjects}: {get_short_cause(group[0])}", hang=5)
 
 
-def _point_to_more(diagnosis: Diagnosis, *, wide: bool, has_others: bool) -> str:
+def _format_details_hint(diagnosis: Diagnosis, *, wide: bool, has_others: bool) -> str:
     if wide:
-        return f"More about a code: bevel-tui help {diagnosis.roots[0].code}"
+        return f"To look up a code: bevel-tui help {diagnosis.roots[0].code}"
     count = len(diagnosis.findings) - len(diagnosis.roots)
-    parts = ["the evidence", *([plural(count, "consequence")] if count else []), *(["each fix"] if has_others else [])]
+    parts = ["the evidence", *([plural(count, "consequence")] if count else []), *(["all fixes"] if has_others else [])]
     return f"-o wide shows {join_names(parts)}."

@@ -1,4 +1,4 @@
-"""The output of `bevel-tui dns`: a table, records in a format of a DNS provider, or JSON."""
+"""The output of `bevel-tui dns`: a table, records in a DNS provider's format, or JSON."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ JSON_VERSION = 1
 
 
 def print_table(printer: TextStream, states: Sequence[DomainState]) -> None:
-    """Print the records of each domain, and the current answer of each name server."""
+    """Print each domain's records and the current response from each name server."""
     if not states:
         printer.line("This network has no gateway, so it needs no DNS records.")
     for state in states:
@@ -48,17 +48,18 @@ def _print_domain(printer: TextStream, state: DomainState) -> None:
     for line in (*records, *filter(None, map(describe_replacement, state.changes))):
         printer.line(f"  {line}")
     for server, answer in state.servers.items():
-        printer.line((f"  {server} answers: {answer}", "dim"))
+        printer.line((f"  {server} returns: {answer}", "dim"))
     if state.problem:
-        printer.line(f"  waits for {state.problem}")
+        printer.line(f"  waiting for {state.problem}")
     if state.hindrance:
         printer.line((f"  but {state.hindrance}", style("warning")))
 
 
 def select_zone(states: Sequence[DomainState], zone: str) -> list[DomainState]:
-    """Return the domains with only their records in one zone. Raises BevelError(USAGE) if no record is in it.
+    """Filter the domains' records to those in `zone`. Raises BevelError(USAGE) if the zone has none.
 
-    A zone that this machine cannot see, such as a private one, takes the names below it from the zones further up.
+    If this machine cannot see the zone (a private zone, for example), the names under it are moved into it from the
+    parent zones.
     """
     selected = []
     for state in states:
@@ -67,16 +68,19 @@ def select_zone(states: Sequence[DomainState], zone: str) -> list[DomainState]:
         if changes or (not state.changes and f".{state.domain}".endswith(f".{zone}")):
             selected.append(state.model_copy(update={"changes": changes, "records": records}))
     if not selected:
-        raise BevelError(Code.USAGE, f"No record belongs in the zone {zone}.", remedy=_advise_zones(states))
+        raise BevelError(Code.USAGE, f"None of the records belong in zone {zone}.", remedy=_suggest_zones(states))
     return selected
 
 
 def print_changes(states: Sequence[DomainState], form: Form, provider: str | None) -> None:
-    """Print the changes of all domains as one text for files and shells, and remarks on stderr. Raises BevelError(USAGE)."""
+    """Print the changes for all domains in a form suitable for a file or shell, with notes on stderr.
+
+    Raises BevelError(USAGE).
+    """
     changes = [change for state in states for change in state.changes]
     if form in record_formats.SINGLE_ZONE_FORMS and len(zones := list_zones(changes)) > 1:
-        message = f"The format {form} supports only one zone, but the records are in {len(zones)} zones."
-        raise BevelError(Code.USAGE, message, remedy=_advise_zones(states))
+        message = f"The {form} format supports only one zone, but the records are in {len(zones)} zones."
+        raise BevelError(Code.USAGE, message, remedy=_suggest_zones(states))
     _write_texts(sys.stdout, _render_texts(states, changes, form, provider))
     _write_texts(sys.stderr, (f"{s.domain}: {s.problem or 'nothing to create'}" for s in states if not s.changes))
     if form != "external-dns":
@@ -97,24 +101,24 @@ def _write_texts(stream: TextIO, texts: Iterable[str]) -> None:
     stream.writelines(f"{text}\n" for text in texts if text)
 
 
-def _advise_zones(states: Sequence[DomainState]) -> str:
+def _suggest_zones(states: Sequence[DomainState]) -> str:
     zones = list_zones([change for state in states for change in state.changes])
     options = ", ".join(f"--zone {zone}" for zone in zones)
-    return f"Run the command once for each zone: {options or 'none is known yet'}."
+    return f"Run the command once for each zone: {options}." if options else "No zones are known yet."
 
 
 def _render_annotation(state: DomainState) -> str:
     if state.service is None:
         raise BevelError(
             Code.USAGE,
-            f"The Gateway in cluster {state.cluster} has no Service that this network may annotate.",
-            remedy="Set `dns.mode: external-dns` in the preset, and deploy. bevel-tui then creates a Service with the names.",
+            f"The Gateway in cluster {state.cluster} has no Service that this network can annotate.",
+            remedy="Set `dns.mode: external-dns` in the preset, and deploy. bevel-tui then creates a Service for the DNS names.",
         )
     return render_domain(state, "external-dns")
 
 
 def _render_terraform(states: Sequence[DomainState]) -> list[str]:
-    """Each zone's records for the cloud that hosts it."""
+    """Render each zone's records as Terraform resources for the cloud provider that hosts the zone."""
     providers = {state.changes[0].zone: state.dns_provider for state in reversed(states) if state.changes}
     by_provider: dict[str, list[DnsChange]] = {}
     for change in (change for state in states for change in state.changes):
@@ -122,7 +126,7 @@ def _render_terraform(states: Sequence[DomainState]) -> list[str]:
         if provider is None:
             raise BevelError(
                 Code.USAGE,
-                f"bevel-tui cannot tell which cloud hosts the zone {change.zone}.",
+                f"bevel-tui cannot determine which cloud hosts zone {change.zone}.",
                 remedy=f"Add --provider with one of: {', '.join(PROVIDERS)}. To select one zone, add --zone.",
             )
         by_provider.setdefault(provider, []).append(change)
@@ -130,6 +134,6 @@ def _render_terraform(states: Sequence[DomainState]) -> list[str]:
 
 
 def to_json(states: Sequence[DomainState], *, network: str) -> str:
-    """One JSON object: `version`, `network`, `domains` (each as `records.dns.DomainState`)."""
+    """Return a JSON object with `version`, `network` and `domains` (a list of `records.dns.DomainState`)."""
     domains = [state.model_dump(mode="json") for state in states]
     return json.dumps({"version": JSON_VERSION, "network": network, "domains": domains}, indent=2)

@@ -13,9 +13,9 @@ from bevel_tui.views.state_labels import plural
 
 
 def text(printer: TextStream, answers: Sequence[Answer], *, wide: bool = False) -> None:
-    """Print the conclusion, each problem with its fix, and the topics without one. `wide` lists every answer."""
+    """Print the overall result, each problem with its fix, and the topics that passed. `wide` lists every check."""
     state = next((state for state in ("failed", "warning") if any(one.status == state for one in answers)), "ok")
-    printer.line(printer.sign(state), (_conclusion(answers), "bold"))
+    printer.line(printer.sign(state), (_summarize(answers), "bold"))
     if wide:
         _print_all(printer, answers)
         return
@@ -30,9 +30,9 @@ def text(printer: TextStream, answers: Sequence[Answer], *, wide: bool = False) 
 
 
 def _print_rest(printer: TextStream, answers: Sequence[Answer], problems: Sequence[Answer]) -> None:
-    """The topics without a problem, and the versions that a helper asks for first."""
+    """Print the topics that have no problems, and the versions needed for a support request."""
     named_topics = {answer.topic for answer in problems}
-    for status, label in (("ok", "Fine       "), ("skipped", "Unchecked  ")):
+    for status, label in (("ok", "OK         "), ("skipped", "Unchecked  ")):
         topics = dict.fromkeys(one.topic for one in answers if one.status == status and one.topic not in named_topics)
         named_topics.update(topics)
         if topics:
@@ -51,8 +51,8 @@ def _print_all(printer: TextStream, answers: Sequence[Answer]) -> None:
             printer.problem(Problem(sentence, answer.remedy or ""), heading=sign, indent=2)
 
 
-def _conclusion(answers: Sequence[Answer]) -> str:
-    """The result in one sentence. Without a context there is no cluster to deploy to."""
+def _summarize(answers: Sequence[Answer]) -> str:
+    """Summarize the results in one sentence. A warning about contexts means that no cluster is configured."""
     bad = sum(answer.status == "failed" for answer in answers)
     if bad:
         return f"{plural(bad, 'problem')} to fix before you deploy."
@@ -66,5 +66,5 @@ def _conclusion(answers: Sequence[Answer]) -> str:
 
 
 def to_json(answers: Sequence[Answer]) -> str:
-    """A list of `records.survey.Answer` objects."""
+    """Return the results as a JSON list of `records.survey.Answer` objects."""
     return json.dumps([answer.model_dump(mode="json") for answer in answers], indent=2)

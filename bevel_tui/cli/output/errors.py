@@ -1,4 +1,4 @@
-"""Prints a `BevelError` on stderr: code, message, details, remedy."""
+"""Print a `BevelError` on stderr, with its code, message, details and remedy."""
 
 from __future__ import annotations
 

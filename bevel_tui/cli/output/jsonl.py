@@ -1,6 +1,6 @@
 """``-o jsonl``: one event per line on stdout, and nothing else. The last line is `run-finished` with the exit code.
 
-Characters beyond ASCII are escaped, so that every terminal and locale can show the output.
+Non-ASCII characters are escaped, so the output works in any terminal and locale.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Check results as JUnit XML, which build servers show: a suite per cluster, a case per check."""
+"""Format check results as JUnit XML for CI servers, with one suite per cluster and one test case per check."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bevel_tui.views.state_labels import clean
 
 
 def to_junit(results: Sequence[CheckResult], *, network: str) -> str:
-    """One ``<testsuites>`` document. A warning is a case that passed, with its words in ``system-out``."""
+    """Return a ``<testsuites>`` document. A warning becomes a passing test case with its message in ``system-out``."""
     root = ElementTree.Element("testsuites", name=f"bevel-tui check {network}")
     for cluster in dict.fromkeys(result.cluster for result in ordered(results)):
         cluster_results = [result for result in ordered(results) if result.cluster == cluster]

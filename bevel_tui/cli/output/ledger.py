@@ -13,18 +13,18 @@ from bevel_tui.views.ledger_explorer import LedgerView, describe_block, describe
 from bevel_tui.views.state_labels import clean
 from bevel_tui.views.time_formats import time_of_day
 
-#: version of the JSON: fields may be added within a version, never renamed
+#: The version of the JSON format. Within a version, fields may be added but are never renamed.
 JSON_VERSION = 1
 
 
 def to_data(entry: LedgerBlock | LedgerTransaction | NodeHeight) -> dict[str, object]:
-    """An entry as JSON, with its `type`."""
+    """Convert a ledger entry to a JSON-compatible dict with a `type` key."""
     kinds = {LedgerBlock: "ledger-block", LedgerTransaction: "ledger-transaction", NodeHeight: "node-height"}
     return {"type": kinds[type(entry)], **asdict(entry)}
 
 
 def write_start(printer: TextStream, network: str, platform: str) -> None:
-    """Write the first JSON line, which has the version."""
+    """Write the first JSON line, which includes the format version."""
     start = {"type": "ledger-started", "version": JSON_VERSION, "network": network, "platform": platform}
     printer.raw(json.dumps(start, separators=(",", ":")))
 
@@ -35,7 +35,7 @@ def write_data(printer: TextStream, entry: LedgerBlock | NodeHeight) -> None:
 
 
 def to_document(view: LedgerView, network: str, platform: str) -> str:
-    """All heights and blocks as one JSON document."""
+    """Return all heights and blocks as one JSON document."""
     document = {
         "version": JSON_VERSION,
         "network": network,
@@ -47,7 +47,7 @@ def to_document(view: LedgerView, network: str, platform: str) -> str:
 
 
 def write_heights(printer: TextStream, view: LedgerView) -> None:
-    """Write one line for each node."""
+    """Write each node's block height on its own line."""
     rows = []
     for height in view.heights.values():
         state, words = describe_height(height, view.count_missing(height))
@@ -72,23 +72,23 @@ def write_block(printer: TextStream, block: LedgerBlock) -> None:
 
 
 def write_problem(printer: TextStream, height: NodeHeight) -> None:
-    """Write a node that cannot be read any more."""
-    text = f"{height.node} of {height.organization} in {height.cluster}: {height.problem}"
+    """Report that a node can no longer be read."""
+    text = f"{height.organization}/{height.node} in {height.cluster}: {height.problem}"
     printer.line(printer.sign("failed"), text)
 
 
 def write_entry(printer: TextStream, entry: LedgerBlock | LedgerTransaction) -> None:
-    """Write an opened block or transaction."""
+    """Write the details of a block or transaction."""
     for line in ledger_explorer.list_details(entry):
         printer.line(*line, hang=len(line[0][0]))
 
 
 def to_result_document(result: ContractResult) -> str:
-    """The result of a contract's deployment or call as one JSON document."""
+    """Return the result of a contract deployment or call as a JSON document."""
     return json.dumps({"version": JSON_VERSION, "type": "contract-result", **asdict(result)}, indent=2)
 
 
 def write_contract_result(printer: TextStream, result: ContractResult) -> None:
-    """Write the result of a contract's deployment or transaction."""
+    """Write the result of a contract deployment or transaction."""
     for line in ledger_explorer.list_contract_result(result):
         printer.line(*line, hang=len(line[0][0]))

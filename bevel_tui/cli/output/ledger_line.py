@@ -1,4 +1,7 @@
-"""Whether a ledger works, as a line or as JSON. It is apart from `checks`, so that `status` loads no table of host names."""
+"""Report whether a ledger is working, as a line of text or as JSON.
+
+This is separate from `checks` so that `status` does not have to import the hostname table.
+"""
 
 from __future__ import annotations
 
@@ -11,14 +14,14 @@ from bevel_tui.views.state_labels import clean
 
 
 def print_ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:
-    """Print whether the ledger works; nothing if no node was asked."""
+    """Print whether the ledger is working, unless no node was queried."""
     line = ledger(results)
     if line is not None:
         printer.line(("Ledger", "bold"), "  ", printer.sign(choose_ledger_state(line)), clean(line.summary), hang=10)
 
 
 def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, object]]:
-    """The verdicts for a JSON document. `takes_transactions` is yes, no or unknown."""
+    """Return each ledger's status for a JSON document. `takes_transactions` is yes, no or unknown."""
     return [
         {
             "network": line.target,

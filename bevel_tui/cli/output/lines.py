@@ -1,7 +1,7 @@
-"""Plain lines for pipes, CI jobs and simple terminals: time, cluster, state, fact.
+"""Render a run as plain lines (time, cluster, state, message) for pipes, CI jobs and simple terminals.
 
-A fact is printed when it changes. The line about what a step waits for is printed at most every few seconds. During a
-long silence a line says that the run continues, because CI systems end silent jobs.
+A line is printed whenever something changes, but updates on what a step is waiting for are limited to one every few
+seconds. A heartbeat line is printed during long silences, because CI systems kill jobs that produce no output.
 """
 
 from __future__ import annotations
@@ -19,25 +19,25 @@ from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Span, few, plural, style, word
 from bevel_tui.views.time_formats import duration, time_of_day
 
-#: seconds between two lines about one waiting step
+#: Minimum seconds between two lines about the same waiting step.
 WAITING_EVERY = 10.0
-#: seconds of silence after which a line says that the run continues
+#: Seconds of silence before a heartbeat line is printed.
 HEARTBEAT = 60.0
 
-#: steps of these kinds are quick: only their end is printed
+#: These kinds of steps are quick, so only their completion is printed.
 _QUIET = frozenset({"namespace", "secret", "keys", "handoff", "check"})
 _RUN = ("run", "bold")
 
 
 class LineRenderer(Renderer):
-    """Prints events to `stderr`. `zone` is the time zone of the times (None: the machine's)."""
+    """Prints events to `stderr`, with timestamps in the time zone `zone` (by default, local time)."""
 
     def __init__(self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None) -> None:
         self._printer = TextStream(stderr, colour)
         self._zone = zone
         self.view = RunView()
         self._width = 0
-        self._spoken = 0.0
+        self._last_output_time = 0.0
         self._printed_waits: dict[str, tuple[float, tuple[str, ...]]] = {}
         self._printed_findings: set[tuple[str | None, str, str]] = set()
         self._printed_warnings: set[tuple[str, str, str | None]] = set()
@@ -69,16 +69,16 @@ class LineRenderer(Renderer):
         }
 
     def handle(self, event: events.AnyEvent) -> None:
-        """Print the event, if it matters."""
+        """Apply the event to the view, and print it if it is worth reporting."""
         self.view.apply(event)
         self._printers[type(event)](event)
 
     def tick(self, now: float) -> None:
-        """Print delayed lines, and that the run continues."""
+        """Print any rate-limited lines that are now due, and a heartbeat if needed."""
         if self.view.started is None or self.view.finished is not None:
             return
         self._waiting(now)
-        if now - self._spoken >= HEARTBEAT:
+        if now - self._last_output_time >= HEARTBEAT:
             running = self.view.list_steps("running")
             waits = "; ".join(f"{self.view.name(s)}: {few(s.waiting_for) or 'in progress'}" for s in running[:3])
             more = f"; and {len(running) - 3} more" if len(running) > 3 else ""
@@ -88,16 +88,16 @@ class LineRenderer(Renderer):
     # ------------------------------------------------------------ layout
 
     def _line(self, time: float, cluster: str, label: Span, text: str) -> None:
-        self._spoken = max(self._spoken, time)
+        self._last_output_time = max(self._last_output_time, time)
         start = (time_of_day(time, self._zone), "dim"), f"  {cluster:<{self._width}}  "
         self._printer.line(*start, (f"{label[0]:<9}", label[1]), f" {text}", hang=self._width + 22)
 
     def _report(self, event: events.AnyEvent, label: Span, text: str) -> None:
-        """Print a line with the time of an event, and with its cluster if it has one."""
+        """Print a line with the event's time and its cluster, if any."""
         self._line(event.time, getattr(event, "cluster", None) or "", label, text)
 
-    def _more(self, text: str, kind: str = "") -> None:
-        """Print another line about the same fact."""
+    def _print_continuation(self, text: str, kind: str = "") -> None:
+        """Print an indented continuation of the previous line."""
         self._printer.line(" " * (22 + self._width), (text, kind), hang=self._width + 22)
 
     @staticmethod
@@ -108,14 +108,14 @@ class LineRenderer(Renderer):
         step = self.view.steps.get(step_id) if step_id else None
         return self.view.name(step) if step is not None else step_id or ""
 
-    # ------------------------------------------------------------ facts
+    # ------------------------------------------------------------ events
 
     def _run_started(self, event: events.RunStarted) -> None:
         self._width = max((len(name) for name in event.clusters), default=0)
-        description = f"{event.command} of network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
+        description = f"{event.command} network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
         self._report(event, _RUN, f"{description}; {plural(len(event.steps), 'step')}")
         if event.simulated:
-            self._report(event, ("simulated", "yellow"), f"{', '.join(event.simulated)}: no container runs")
+            self._report(event, ("simulated", "yellow"), f"{', '.join(event.simulated)}: no containers are started")
 
     def _step_started(self, event: events.StepStarted) -> None:
         if event.kind in _QUIET and event.attempt == 1:
@@ -135,7 +135,7 @@ class LineRenderer(Renderer):
             last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
             if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_EVERY:
                 self._printed_waits[step.id] = (now, step.waiting_for)
-                text = f"{self.view.name(step)} waits for: {few(step.waiting_for)}"
+                text = f"{self.view.name(step)} is waiting for: {few(step.waiting_for)}"
                 self._line(now, step.cluster, ("waiting", style("waiting")), text)
 
     def _step_finished(self, event: events.StepFinished) -> None:
@@ -148,14 +148,14 @@ class LineRenderer(Renderer):
         after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
         self._report(event, self._state(event.outcome), f"{self.view.name(step)}{after}{reason}")
         if event.remedy and event.remedy not in (finding.remedy for finding in step.findings):
-            self._more(f"remedy: {event.remedy}")
+            self._print_continuation(f"remedy: {event.remedy}")
 
     def _applied(self, event: events.ReleaseApplied) -> None:
         source = {"own": "bevel-tui's own charts"}.get(event.chart_source, event.chart_source)
         source = "a placeholder chart" if event.stand_in else source
         revision = f", revision {event.revision}" if event.revision is not None else ""
-        whence = f" from {source}" if source else ""  # a removal has no chart source
-        text = f"{event.action} {event.release}: {event.chart} {event.chart_version}{whence}{revision}"
+        origin = f" from {source}" if source else ""  # a removal has no chart source
+        text = f"{event.action} {event.release}: {event.chart} {event.chart_version}{origin}{revision}"
         self._report(event, ("helm", ""), text)
 
     def _resource(self, event: events.ResourceChanged) -> None:
@@ -165,46 +165,48 @@ class LineRenderer(Renderer):
             self._report(event, self._state("failed"), text)
 
     def _handoff(self, event: events.HandoffMoved) -> None:
-        withheld = f"; held back: {', '.join(event.stripped)}" if event.stripped else ""
+        withheld = f"; withheld: {', '.join(event.stripped)}" if event.stripped else ""
         text = f"{event.source} to {event.target} ({event.bytes} bytes){withheld}"
         self._report(event, ("handoff", ""), text)
 
     def _address(self, event: events.AddressKnown) -> None:
-        self._report(event, ("address", ""), f"{event.service} has {' '.join(event.addresses)}")
+        self._report(event, ("address", ""), f"{event.service} is at {' '.join(event.addresses)}")
 
     def _dns_waiting(self, event: events.DnsWaiting) -> None:
         key = (event.cluster, event.domain)
         if self._printed_records.get(key) != event.records:
             self._printed_records[key] = event.records
-            self._report(event, ("dns", "yellow"), _who_creates(event, event.cluster in self.view.simulated))
+            self._report(event, ("dns", "yellow"), _introduce_dns_records(event, event.cluster in self.view.simulated))
             for line in api.dns_recipe(event, "table").splitlines():
-                self._more(f"  {line}", "bold")
+                self._print_continuation(f"  {line}", "bold")
             if self.view.is_left_to_user(event):
                 forms = ", ".join(form for form in api.dns_forms() if form != "table")
-                self._more(f"for other formats, run in another terminal: bevel-tui dns --preset FILE -o {{{forms}}}")
+                self._print_continuation(
+                    f"for other formats, run in another terminal: bevel-tui dns --preset FILE -o {{{forms}}}"
+                )
         last_printed, last_answers = self._printed_servers.get(key, (float("-inf"), {}))
         if last_answers != event.servers and event.time - last_printed >= WAITING_EVERY:
             self._printed_servers[key] = (event.time, event.servers)
             for server, answer in event.servers.items():
-                self._more(f"{server} answers: {answer}")
+                self._print_continuation(f"{server} returns: {answer}")
 
     def _dns_ready(self, event: events.DnsReady) -> None:
         self._report(event, ("dns", "green"), f"{event.domain} resolves to {' '.join(event.addresses)}")
         for resolver, answer in event.behind.items():
-            self._more(f"but {resolver} answers: {answer}")
+            self._print_continuation(f"but {resolver} returns: {answer}")
 
     def _check(self, event: events.CheckDone) -> None:
         result = event.result
-        if result.status == "warning":  # the summary has the remedy and the other targets
+        if result.status == "warning":  # the summary shows the remedy and the other targets
             if (result.cluster, result.id, result.code) not in self._printed_warnings:
                 self._printed_warnings.add((result.cluster, result.id, result.code))
                 self._line(event.time, result.cluster, self._state("warning"), f"check {result.id}: {about(result)}")
         elif result.status == "failed":
             self._line(event.time, result.cluster, self._state("failed"), f"check {result.id}: {about(result)}")
             if result.remedy:
-                self._more(f"remedy: {result.remedy}")
+                self._print_continuation(f"remedy: {result.remedy}")
             for fact in result.evidence:
-                self._more(f"detail: {fact}", "dim")
+                self._print_continuation(f"detail: {fact}", "dim")
         elif result.id == "protocol" and result.status == "ok":
             self._line(event.time, result.cluster, self._state("ok"), about(result))
 
@@ -217,7 +219,7 @@ class LineRenderer(Renderer):
             self._line(event.time, result.cluster, ("retrying", style("warning")), text)
 
     def _requeued(self, event: events.StepRequeued) -> None:
-        """Forget earlier problems of a step that is retried, so that they are printed again."""
+        """Clear a retried step's findings, so that they are printed again if they recur."""
         self._printed_findings = {key for key in self._printed_findings if key[0] != event.step}
 
     def _finding(self, event: events.FindingRaised) -> None:
@@ -229,14 +231,16 @@ class LineRenderer(Renderer):
         namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
         text = f"{finding.kind} {namespace_prefix}{finding.name}: {finding.cause} [{finding.code}]"
         self._line(event.time, finding.cluster, self._state(finding.severity), text)
-        self._more(f"remedy: {finding.remedy}")
+        self._print_continuation(f"remedy: {finding.remedy}")
         if finding.command:
-            self._more(f"  $ {finding.command}")
+            self._print_continuation(f"  $ {finding.command}")
         for fact in finding.evidence:
-            self._more(f"detail: {fact}", "dim")
+            self._print_continuation(f"detail: {fact}", "dim")
 
     def _extended(self, event: events.BudgetExtended) -> None:
-        self._report(event, _RUN, f"{duration(event.seconds)} more time for {self._label(event.step) or 'the run'}")
+        self._report(
+            event, _RUN, f"extended the timeout for {self._label(event.step) or 'the run'} by {duration(event.seconds)}"
+        )
 
     def _rollback(self, event: events.RollbackStarted) -> None:
         text = f"removing what this run created: {plural(len(event.steps), 'step')}"
@@ -245,7 +249,7 @@ class LineRenderer(Renderer):
     def _held(self, event: events.RunHeld) -> None:
         names = few([self._label(name) for name in event.steps])
         if names:
-            text = f"all other steps have finished; retry these steps, or end the run: {names}"
+            text = f"all other steps have finished; stop the run, or retry these steps: {names}"
             self._report(event, ("held", style("warning")), text)
 
     def _log(self, event: events.LogLine) -> None:
@@ -267,13 +271,13 @@ class LineRenderer(Renderer):
         self._report(event, ("finished", style(state)), f"{event.outcome} in {duration(event.duration)}{steps}")
 
 
-def _who_creates(event: events.DnsWaiting, simulated: bool) -> str:
+def _introduce_dns_records(event: events.DnsWaiting, simulated: bool) -> str:
     purpose = f"so that {event.domain} resolves to its gateway:"
     if event.mode == "external-dns":
-        return f"external-dns creates these records {purpose}"
+        return f"external-dns will create these records {purpose}"
     if event.mode == "rfc2136":
         return f"bevel-tui sent these records to the zone's name server {purpose}"
     if simulated:
-        return f"the rehearsal creates these records {purpose}"
+        return f"the rehearsal will create these records {purpose}"
     zone_text = f" in zone {event.zone}" if event.zone else ""
     return f"create these records{zone_text} {purpose}"

@@ -1,7 +1,7 @@
-"""The live view on a terminal: the same answer, drawing and problems as on the screen, without its keys.
+"""The live terminal view of a run. It shows the same status, diagram and problems as the TUI, but takes no input.
 
-It draws from the event loop, because the state changes there, and at most once per tick, to avoid flicker. `frame`
-turns a `RunView`, a time and a size into lines that fit the terminal.
+It draws on the event loop, where the state changes, and at most once per tick to avoid flicker. `frame` turns a
+`RunView`, a time and a size into lines that fit the terminal.
 """
 
 from __future__ import annotations
@@ -24,16 +24,16 @@ from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
 
-#: the view does not use more of a large terminal: cells, and lines for the table of steps
-_WIDEST = 110
-_MOST_STEPS = 11
+#: Size limits on large terminals: the width in cells, and the height of the step table in lines.
+_MAX_WIDTH = 110
+_MAX_STEP_LINES = 11
 
 
 def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
-    """The lines of the view. What the user must do gets room first, then the drawing, then the steps."""
+    """Return the lines of the view, giving space first to required user actions, then the diagram, then the steps."""
     if canvas.height < 1 or canvas.width < 1:
         return []
-    width = min(canvas.width, _WIDEST)
+    width = min(canvas.width, _MAX_WIDTH)
 
     def within(height: int) -> Canvas:
         return Canvas(width, height, canvas.unicode)
@@ -46,18 +46,16 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     if room >= 2:
         lines += draw(describe_run(view), within(room)).lines
     lines += needs
-    lines += list_activity(view, now, within(min(_MOST_STEPS, canvas.height - len(lines))))
+    lines += list_activity(view, now, within(min(_MAX_STEP_LINES, canvas.height - len(lines))))
     return [within(1).fit(*line) for line in lines[: canvas.height]]
 
 
-#: seconds after which the view is drawn again without an event, for its clocks
-_CLOCK = 1.0
+#: Redraw after this many seconds even without an event, to keep the timers current.
+_REDRAW_INTERVAL = 1.0
 
 
 class LiveView(Renderer):
-    """Draws a run on `console`, a terminal on stderr. The view disappears when it is closed, and the summary follows on
-    stdout.
-    """
+    """Draws a run on `console`, a terminal on stderr. Closing it erases the view, before the summary goes to stdout."""
 
     def __init__(self, console: Console, *, unicode: bool = True) -> None:
         self.view = RunView()
@@ -71,18 +69,18 @@ class LiveView(Renderer):
         return self
 
     def handle(self, event: AnyEvent) -> None:
-        """Store an event. The next tick draws it."""
+        """Apply an event to the view, which is redrawn on the next tick."""
         self.view.apply(event)
         if isinstance(event, Notice) and event.code == REMOVAL_LISTED:
-            with contextlib.suppress(OSError):  # it stays above the view, which disappears
+            with contextlib.suppress(OSError):  # print above the transient view, so that the text remains
                 self._console.print(Text(clean(event.text)))
         if isinstance(event, RunFinished):
             self._draw(event.time)
 
     def tick(self, now: float) -> None:
-        """Draw, if something has changed."""
+        """Redraw if the view has changed or its timers need updating."""
         revision, when = self._drawn
-        if revision != self.view.revision or now - when >= _CLOCK:
+        if revision != self.view.revision or now - when >= _REDRAW_INTERVAL:
             self._draw(now)
 
     def close(self) -> None:
@@ -100,5 +98,5 @@ class LiveView(Renderer):
 
 
 def text(lines: Sequence[Line]) -> Text:
-    """Lines as a rich text. They contain no markup, so brackets in names stay."""
+    """Join the lines into a rich `Text`. No markup is parsed, so brackets in names are preserved."""
     return Text("\n", no_wrap=True, overflow="crop", end="").join(Text.assemble(*line) for line in lines)

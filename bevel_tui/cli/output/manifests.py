@@ -1,4 +1,4 @@
-"""The manifests of a node for a reader: scripts and configuration files keep their lines."""
+"""Format a node's manifests for reading, preserving the line breaks in scripts and configuration files."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class _ManifestDumper(yaml.SafeDumper):
         return True
 
     def choose_scalar_style(self) -> str:
-        """PyYAML would put a text on one line if it has a tab, or a blank at the end of a line."""
+        """Use block style for multi-line text, which PyYAML would put on one line if it has tabs or trailing spaces."""
         text = str(getattr(self.event, "value", ""))
         if "\n" in text.strip() and text.replace("\n", "").replace("\t", "").isprintable():
             return "|"
@@ -30,7 +30,7 @@ class _ManifestDumper(yaml.SafeDumper):
 
 
 def format_manifests(manifests: Sequence[Object]) -> str:
-    """YAML documents, each after ``---``."""
+    """Format the manifests as YAML documents, each starting with ``---``."""
     return str(
         yaml.dump_all(
             manifests, Dumper=_ManifestDumper, sort_keys=False, allow_unicode=True, explicit_start=True, width=1 << 16
@@ -50,7 +50,7 @@ async def print_manifests(network: Network, name: str, options: RunOptions, *, a
     _write_note("note: secrets are masked, and values from clusters are `unknown` or empty. Do not apply this output.")
     if network.defaults is None:
         _write_note(
-            "note: these are the manifests of a new network. For a running one, set its `platform.version` and "
+            "note: these manifests are for a new network. For a running one, set its `platform.version` and "
             f"`defaults` ({BEVEL_DEFAULTS} if an earlier version of bevel-tui deployed it)."
         )
 

@@ -1,4 +1,4 @@
-"""Shows long output with the user's pager, as git and gh do. In pipes and files nothing changes."""
+"""Show long output in the user's pager, as git and gh do. Output to pipes and files is not affected."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ from bevel_tui.cli.output.text_stream import is_dumb, is_terminal, wants_colour
 
 
 class _Page(io.StringIO):
-    """Collects text, and answers as the terminal would, so that colours and widths stay as they are."""
+    """A text buffer that claims to be a terminal, so that colors and widths are preserved."""
 
     encoding = "utf-8"
 
     def isatty(self) -> bool:
-        """The text is for a terminal."""
+        """Return True, because the text will be shown on a terminal."""
         return True
 
 
 @contextmanager
 def paged() -> Iterator[None]:
-    """Send what the block writes to stdout through $PAGER, if it is longer than the terminal.
+    """Send the block's stdout through $PAGER if it does not fit on the terminal.
 
-    $PAGER is used only if stdin and stdout are a terminal. What was written before an error is shown, too.
+    The pager is used only if both stdin and stdout are terminals. Output written before an error is still shown.
     """
     out = sys.stdout
     if not (is_terminal(out) and sys.stdin is not None and is_terminal(sys.stdin)) or is_dumb(os.environ):
@@ -51,7 +51,7 @@ def paged() -> Iterator[None]:
 
 
 def write_markdown(text: str) -> None:
-    """Write Markdown to stdout: rendered on a terminal, else as it is."""
+    """Write Markdown to stdout, rendered on a terminal and unchanged otherwise."""
     if not is_terminal(sys.stdout):
         sys.stdout.write(text if text.endswith("\n") else f"{text}\n")
         return

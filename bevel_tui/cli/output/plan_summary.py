@@ -1,6 +1,6 @@
-"""The default output of `bevel-tui plan --diff`: the answer, then one line and one sign for each change.
+"""The default output of `bevel-tui plan --diff`: a summary, then one line with a symbol for each change.
 
-It speaks of nodes, data and access, and leaves Helm releases to `-o wide`. Losses and refusals are never left out.
+It describes nodes, data and access, and leaves Helm releases to `-o wide`. Losses and refusals are never omitted.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from bevel_tui.views.state_labels import few, plural
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Change, Preview
 
-#: a sign and a sentence
+#: A symbol and a sentence.
 _Row = tuple[str, str]
-#: the signs, the gravest first, with their styles and their ASCII forms
+#: The symbols, most severe first, with their styles and ASCII fallbacks.
 _SIGNS = {"✗": ("bold red", "x"), "-": ("bold red", "-"), "!": ("yellow", "!"), "•": ("", "*")}
-#: the most lines for values or steps that explain the effects
-_DETAILS = 5
+#: Maximum number of lines for the values or steps that explain the effects.
+_MAX_DETAILS = 5
 
 
 def print_plan(printer: TextStream, network: str, preview: Preview) -> None:
@@ -43,7 +43,7 @@ def print_plan(printer: TextStream, network: str, preview: Preview) -> None:
     for line in list_remarks(network, preview):
         printer.line(line)
     steps = plural(sum(not change.is_effect for change in preview.changes), "step")
-    printer.line((f"Use -o wide for the {steps} and the values that change.", "dim"))
+    printer.line((f"Use -o wide to see the {steps} and the changed values.", "dim"))
 
 
 def _summarize(preview: Preview) -> str:
@@ -55,16 +55,16 @@ def _summarize(preview: Preview) -> str:
 
 
 def _list_refusals(preview: Preview) -> list[_Row]:
-    """Those that no effect describes. Steps that are refused for the same reason share a line."""
+    """Return rows for the refused steps that no effect describes, grouped by reason."""
     refused = [change for change in preview.changes if change.group == "refuse" and not change.is_effect]
     return _group_by_cause("✗", refused)
 
 
 def _list_steps(preview: Preview) -> list[_Row]:
-    """The steps that the effects do not explain."""
+    """Return rows for the steps that no effect explains."""
     steps = [change for change in preview.changes if change.group != "refuse" and not change.is_effect]
     has_announced_loss = any(effect.is_loss for effect in preview.effects)
-    # a cluster that the network forgets has no objects from which an effect could follow
+    # A forgotten cluster has no objects to derive an effect from.
     losses = [
         change
         for change in steps
@@ -74,7 +74,7 @@ def _list_steps(preview: Preview) -> list[_Row]:
     others = [
         change for change in steps if change not in losses and (change.action == "repair" or not has_node_effects)
     ]
-    return [*_group_by_cause("-", losses), *_group_by_cause("•", others)[:_DETAILS]]
+    return [*_group_by_cause("-", losses), *_group_by_cause("•", others)[:_MAX_DETAILS]]
 
 
 def _group_by_cause(sign: str, changes: Sequence[Change]) -> list[_Row]:
@@ -87,10 +87,14 @@ def _group_by_cause(sign: str, changes: Sequence[Change]) -> list[_Row]:
 
 
 def _list_values(preview: Preview) -> list[str]:
-    """Each changed value once. If nodes come or go, the values only follow from that, such as the gateway's ports."""
+    """List each changed value once.
+
+    Nothing is listed if nodes are added, removed or resumed, because the changed values (such as the gateway's ports)
+    are then only side effects.
+    """
     if any(effect.code in ("nodes-add", "nodes-remove", "nodes-resume") for effect in preview.effects):
         return []
     steps = (change for change in preview.changes if not change.is_effect)
     values = list(dict.fromkeys(str(difference) for change in steps for difference in change.differences))
-    hidden = len(values) - _DETAILS
-    return [*values[:_DETAILS], f"and {plural(hidden, 'more value')}"] if hidden > 0 else values
+    hidden = len(values) - _MAX_DETAILS
+    return [*values[:_MAX_DETAILS], f"and {plural(hidden, 'more value')}"] if hidden > 0 else values

@@ -1,7 +1,7 @@
-"""The base of all views without a screen, and the loop that feeds them.
+"""The base class for displaying a run without the TUI, and the loop that feeds it events.
 
-The loop always closes the view, so that the cursor returns. The last event is always `run-finished`, even if the run
-could not start.
+The loop always closes the renderer, so that the cursor is restored. The last event is always `run-finished`, even if
+the run could not start.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ TICK = 0.125
 
 
 class Renderer:
-    """A view without a screen. It is entered before the first event and left after the last."""
+    """Displays a run without the TUI. Enter this context manager before the first event, and exit it after the last."""
 
     def __enter__(self) -> Self:
         return self
@@ -35,24 +35,24 @@ class Renderer:
         raise NotImplementedError
 
     def tick(self, now: float) -> None:
-        """Called regularly, also without events. `now` is seconds since the epoch."""
+        """Update the display periodically, even when there are no events. `now` is in seconds since the epoch."""
 
     def close(self) -> None:
-        """Restore the terminal. May be called twice."""
+        """Restore the terminal. This is safe to call twice."""
 
 
 def broken_off(exit_code: ExitCode, error: str | None = None, remedy: str | None = None) -> RunFinished:
-    """The last event of a run that ends now without one."""
+    """Create a `run-finished` event for a run that was aborted before it could emit one."""
     return make_last_event(exit_code, error, remedy, time=time.time())
 
 
 async def render(
     renderer: Renderer, events: AsyncIterator[AnyEvent], *, tick: float = TICK, clock: Callable[[], float] = time.time
 ) -> RunFinished:
-    """Show a run and return its last event.
+    """Display a run and return its last event.
 
-    If the stream of events ends with a BevelError or a cancellation, the view gets a `run-finished` with the reason,
-    and the exception is raised again.
+    If the event stream raises BevelError or is cancelled, the renderer receives a `run-finished` event with the reason,
+    and the exception is re-raised.
     """
     finished: RunFinished | None = None
 
@@ -69,7 +69,7 @@ async def render(
                     if isinstance(event, RunFinished):
                         finished = event
                 if ticker.done():
-                    ticker.result()  # it only ends with an error
+                    ticker.result()  # the ticker only finishes if it raised an error
         except (Exception, asyncio.CancelledError, KeyboardInterrupt) as error:
             if finished is None:
                 renderer.handle(_explain_end(error))

@@ -1,7 +1,7 @@
-"""The end of a successful deployment or removal: verdict, what changed, proof, addresses and the next command.
+"""Summarize a successful deployment or removal: the result, changes, checks, addresses and next command.
 
-It fits a terminal of 80x24, so that the verdict stays visible. Lists that would not fit are cut, the least important one
-first. Losses and the first addresses always stay. `-o plain` and the report have everything.
+The summary fits an 80x24 terminal, so that the result stays visible. Lists that don't fit are truncated, least
+important first, but losses and the first addresses are always shown. `-o plain` and the report show everything.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ from bevel_tui.views.next_steps import NextStep
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import clean, glyph, plural
 
-#: rows for the lists, on a terminal that also shows the verdict and the shell's next prompt
+#: Rows available for the lists, leaving space for the result and the next shell prompt.
 _ROWS = 18
 _WIDTH = 80
 _LABEL = 10
-#: only a network with more organizations than this may have addresses left out
+#: Addresses are only omitted if the network has more organizations than this.
 _ADDRESSES = 8
 _LOSSES = ("nodes-remove", "data-deleted")
 _ACTIONS = {
@@ -41,7 +41,7 @@ _ACTIONS = {
 
 @dataclass(slots=True)
 class _Section:
-    """`entries` are shown beside the `label`. `cut` of them were left out, but never one of the first `kept`."""
+    """A labeled list in the summary. `cut` counts the omitted entries, and the first `kept` are never omitted."""
 
     label: str
     entries: list[str]
@@ -57,7 +57,7 @@ class _Section:
 
 
 def is_short(view: RunView) -> bool:
-    """Whether the run leaves the user nothing to repair, so that the short form says enough."""
+    """Return whether the run is a deployment that left nothing to fix, so that the short summary is enough."""
     finished = view.finished
     has_succeeded = finished is not None and not finished.exit_code
     return view.command == "deploy" and has_succeeded and not view.list_missing_domains()
@@ -66,7 +66,7 @@ def is_short(view: RunView) -> bool:
 def write(
     printer: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
 ) -> None:
-    """Print the summary of a run for which `is_short` holds. `saved` is the preset that the wizard wrote."""
+    """Print the short summary of a run that satisfies `is_short`. `saved` is the preset file that the wizard wrote."""
     addresses = _Section("Addresses", _list_addresses(view), kept=_ADDRESSES)
     losses = sum(notice.is_effect and notice.code in _LOSSES for notice in view.notices)
     changes = _Section("Changed", _list_changes(view), kept=1 + losses)
@@ -88,7 +88,7 @@ def write(
 
 
 def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[NextStep] = ()) -> None:
-    """Print what follows the verdict of a successful removal. Nothing is cut, because each line is a loss or a task."""
+    """Print the details of a successful removal. Nothing is truncated, because every line is a loss or a to-do."""
     notes = [
         notice.text
         for notice in view.notices
@@ -137,7 +137,7 @@ def _describe_simulation(view: RunView) -> list[str]:
 
 
 def _list_effects(view: RunView) -> list[str]:
-    """Losses come first."""
+    """Return the run's effects, with losses first."""
     effects = (notice for notice in view.notices if notice.is_effect)
     return [notice.text for notice in sorted(effects, key=lambda notice: notice.code not in _LOSSES)]
 
@@ -151,11 +151,11 @@ def _list_changes(view: RunView) -> list[str]:
     has_changed = any(
         step.state == "ok" and step.kind not in ("check", "address", "dns", "cluster") for step in view.steps.values()
     )
-    return [_count_releases(view) or ("objects, but no release" if has_changed else "nothing"), *_list_effects(view)]
+    return [_count_releases(view) or ("objects only, no releases" if has_changed else "nothing"), *_list_effects(view)]
 
 
 def _list_warnings(view: RunView) -> list[str]:
-    """One entry for each kind of warning. A code leads to its remedy with `bevel-tui help CODE`."""
+    """Return one entry per kind of warning, with the code that `bevel-tui help CODE` explains."""
     notices = [n.text for n in view.notices if n.level == "warning" and not n.is_effect and n.step is None]
     checks = {
         check.code or check.id: (

@@ -1,4 +1,7 @@
-"""The output of `bevel-tui status` and the text of `diagnose`. Both begin with the answer, and end with the next action."""
+"""The output of `bevel-tui status`, and the text output of `diagnose`.
+
+Both start with the overall state and end with the next action.
+"""
 
 from __future__ import annotations
 
@@ -42,7 +45,7 @@ def text(
     kubeconfig: str | None = None,
     wide: bool = False,
 ) -> None:
-    """The state and the table of each network, then the clusters that need attention, then the commands to run."""
+    """Print each network's state and table, then any clusters that need attention, then the commands to run next."""
     states = judge_networks(snapshot, diagnosis)
     for number, network in enumerate(snapshot.networks):
         if number:
@@ -77,10 +80,10 @@ def _print_updates(printer: TextStream, snapshot: Snapshot) -> None:
 def _print_network(
     printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState, *, wide: bool
 ) -> None:
-    """`snapshot` and `diagnosis` have only this network."""
+    """Print one network's state and problems. `snapshot` and `diagnosis` must already be filtered to that network."""
     network = snapshot.networks[0]
-    is_well = state.name == "running" and not diagnosis.roots
-    _print_state(printer, network, state, "No problem found." if is_well else "")
+    is_healthy = state.name == "running" and not diagnosis.roots
+    _print_state(printer, network, state, "No problems found." if is_healthy else "")
     if not state.has_nodes:
         return
     print_ledger_line(printer, list_ledger_lines(snapshot))
@@ -88,14 +91,14 @@ def _print_network(
     _print_changes(printer, snapshot, diagnosis)
     losses = list_node_losses(snapshot, network)
     if losses:
-        count = f"{len(losses)} Kubernetes nodes are single points of failure; -o wide names them"
+        count = f"{len(losses)} Kubernetes nodes are single points of failure; -o wide lists them"
         if len(losses) == 1:
-            count = "a Kubernetes node is a single point of failure; -o wide names it"
+            count = "a Kubernetes node is a single point of failure; -o wide shows it"
         printer.line(("Risk", "bold"), "    ", describe_losses(losses) if wide else count, hang=8)
 
 
 def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState, remark: str = "") -> None:
-    """The Ledger line that follows says the sentence of a state that rests on the ledger."""
+    """Print the network's heading. If the state concerns the ledger, the Ledger line that follows explains it."""
     is_readable = network.platform or network.steps
     kind = network.platform if is_readable else "deployed with a newer version of bevel-tui: update your installation"
     word = (f"{state.draw_sign(unicode=printer.unicode)} {state.word}.", state.style)
@@ -104,7 +107,7 @@ def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState
 
 
 def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
-    """One line with the first cause, so that nothing is red without it."""
+    """Print the first root cause on one line, so that an error state never appears without an explanation."""
     groups = group_by_cause(diagnosis.roots)
     if groups:
         first = groups[0][0]
@@ -128,7 +131,7 @@ def _print_next_steps(printer: TextStream, network: str, state: NetworkState, ku
 
 
 def _print_action(printer: TextStream, network: str, action: NextAction, kubeconfig: str | None, *options: str) -> None:
-    """The command names the network as the user has named it."""
+    """Print a suggested command that selects the network the same way the user did."""
     name = printer.preset_option or network + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
     printer.line(f"{action.purpose}: ", (" ".join(("bevel-tui", action.verb, name, *options)), "cyan"))
 
@@ -136,7 +139,7 @@ def _print_action(printer: TextStream, network: str, action: NextAction, kubecon
 def print_diagnosis(
     printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, *, kubeconfig: str | None = None, wide: bool = False
 ) -> None:
-    """Whether each ledger works, the causes, and what was not examined."""
+    """Print whether each ledger is working, the root causes, and what was not checked."""
     states = judge_networks(snapshot, diagnosis)
     for network, line in zip(snapshot.networks, list_ledger_lines(snapshot), strict=True):
         _print_state(printer, network, states[network.name])
@@ -159,28 +162,31 @@ def print_diagnosis(
 
 def _print_no_findings(printer: TextStream, states: Collection[NetworkState], *, wide: bool) -> None:
     if not states:
-        printer.line("No problem found. No network was found, so no address and no ledger was examined.")
+        printer.line("No problems found. There is no network, so no addresses or ledgers were checked.")
     elif all(state.name == "running" for state in states):
-        printer.line(("No problem found.", "green"), ("" if wide else " -o wide says what was not examined.", "dim"))
+        printer.line(("No problems found.", "green"), ("" if wide else " -o wide shows what was not checked.", "dim"))
     elif any(state.is_about_ledger for state in states):
-        printer.line("No cause was found in what could be examined.")
+        printer.line("The available checks did not find a cause.")
 
 
 def _describe_coverage(snapshot: Snapshot) -> str:
-    """What was read, and what may be wrong although there is no finding."""
+    """Describe which clusters were read and what was not checked, since problems there would produce no finding."""
     names = [f"{cluster.cluster}{' (simulated)' if cluster.simulated else ''}" for cluster in snapshot.clusters]
     untested = "addresses and ledgers (no network was found)"
     if snapshot.networks:
         untested = "connections from inside the clusters (to test them, run bevel-tui check)"
     return (
-        f"Read {join_names(names)}. Not examined: {untested}; application settings and cloud accounts; "
-        "custom resources of other programs."
+        f"Checked {join_names(names)}. Not checked: {untested}; application settings and cloud accounts; "
+        "third-party custom resources."
     )
 
 
 def to_json(overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str:
-    """One document: `version`, `state`, `networks`, `network_states`, `clusters` with `organizations`, `ledgers`,
-    `fatal_losses`, `corrections`, `advisories`, and the number of `problems`."""
+    """Return the status as a JSON document.
+
+    Its keys are `version`, `state`, `networks`, `network_states`, `clusters` (with `organizations`), `ledgers`,
+    `fatal_losses`, `corrections`, `advisories` and `problems` (a count).
+    """
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": overview.state, **dataclasses.asdict(overview), "problems": problems}
     document["network_states"] = {name: state.name for name, state in judge_networks(snapshot, diagnosis).items()}
@@ -209,19 +215,22 @@ def to_json(overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str
 
 
 def _print_unchecked(printer: TextStream, snapshot: Snapshot) -> None:
-    """Name each network whose refusals could not be decided, with the reason."""
+    """Print the reason for each `ledger-organizations` check that was skipped."""
     for check in snapshot.checks:
         if (check.id, check.status) == ("ledger-organizations", "skipped"):
             printer.line(f"Not checked: {check.summary.rstrip('.')}.")
 
 
 def _parse_networks(snapshot: Snapshot) -> list[Network]:
-    """The networks whose presets this version can read."""
+    """Return the networks whose presets this version can parse."""
     return [shape.network for facts in snapshot.networks if (shape := read_shape(facts.document))]
 
 
 def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:
-    """By network: the corrections that its running releases lack, and whether they are for security. Those come first."""
+    """Return the corrections missing from each network's running releases, as ``{network: {name: is_security}}``.
+
+    Security corrections come first.
+    """
     releases = {(c.cluster, r.namespace, r.name): r for c in snapshot.clusters for r in c.releases if r.revision}
     by_network = {}
     for network in snapshot.networks:

@@ -1,6 +1,7 @@
-"""The table of `bevel-tui status`: one row for each organization of a network.
+"""The table in `bevel-tui status`, with one row for each organization in a network.
 
-Gateways and clusters get a line only if something is wrong with them. `-o wide` shows all, and adds Helm's releases.
+Gateways and clusters are only listed if something is wrong with them. `-o wide` lists all of them, and adds Helm
+releases.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from bevel_tui.views.state_labels import Span, plural
 
 
 def print_organizations(printer: TextStream, overview: Overview, network: str, *, wide: bool) -> None:
-    """Print the table of one network. A column without any value is left out."""
+    """Print one network's table, omitting empty columns."""
     rows = [
         _list_cells(printer, cluster, row, wide=wide)
         for cluster in overview.clusters
@@ -36,7 +37,7 @@ def _list_cells(printer: TextStream, cluster: ClusterRow, row: OrganizationRow, 
         "PODS": (_format_share(row.pods), ""),
         "RELEASES": (_format_share(row.releases) if wide else "", ""),
         "BLOCK": ("" if row.height is None else f"{row.height:,}", ""),
-        # the fewest other nodes that one of its nodes is connected to; "peers" would mean Fabric's peers to many
+        # The lowest peer count among the organization's nodes. "PEERS" would be confused with Fabric peers.
         "CONNECTIONS": (str(row.peers) if wide and row.peers is not None else "", ""),
         "GATEWAY": (", ".join(cluster.addresses), ""),
     }
@@ -47,7 +48,7 @@ def _format_share(pair: tuple[int, int]) -> str:
 
 
 def print_clusters(printer: TextStream, overview: Overview, *, wide: bool) -> None:
-    """Print a line for each cluster that the tables do not say enough about."""
+    """Print a line for each cluster whose state the tables do not fully show, or for all of them with `wide`."""
     clusters = [cluster for cluster in overview.clusters if wide or _needs_line(cluster)]
     if clusters:
         printer.line("")

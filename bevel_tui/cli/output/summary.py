@@ -1,4 +1,4 @@
-"""The summary of a run, on stdout: the result, endpoints, failures, and the next commands."""
+"""Print a run's summary on stdout: the result, endpoints, failures and next commands."""
 
 from __future__ import annotations
 
@@ -26,9 +26,10 @@ from bevel_tui.views.time_formats import duration
 
 
 def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (), is_short: bool = False) -> None:
-    """Print the summary of a finished run. `next_steps` are commands.
+    """Print the summary of a finished run, followed by the commands in `next_steps`.
 
-    `is_short`: print only what went wrong, each cause once. Otherwise the summary has every step, endpoint and time.
+    With `is_short`, only the failures are printed, and each cause appears once. Otherwise the summary includes every
+    step, endpoint and timing.
     """
     finished = view.finished
     if finished is None:
@@ -59,7 +60,7 @@ def _print_everything(printer: TextStream, view: RunView, finished: RunFinished)
 def closing(
     printer: TextStream, view: RunView, *, preset: Path | None, report: Path | None, steps: Sequence[NextStep] = ()
 ) -> None:
-    """Print a short summary after a full screen has closed: the result, the files, and the next commands."""
+    """Print the result, the saved files and the next commands after the full-screen interface has closed."""
     write(printer, view, is_short=True)
     for name, path in (("Preset", preset), ("Report", report and report / "report.html")):
         if path is not None:
@@ -68,10 +69,10 @@ def closing(
 
 
 def _print_missing_records(printer: TextStream, view: RunView) -> None:
-    """Repeat the DNS records that somebody has to create. The messages about them have scrolled away by now."""
+    """Repeat the DNS records that must be created manually, since the earlier messages have scrolled away."""
     for event in view.list_missing_domains():
         if event.mode == "manual":
-            note = " (the sandbox creates them, except with the fault record-missing)" if view.simulated else ""
+            note = " (the sandbox creates them, unless the record-missing fault is active)" if view.simulated else ""
             printer.begin_section(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
             for record in event.records:
                 printer.line(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")
@@ -85,7 +86,7 @@ def _print_next_steps(printer: TextStream, next_steps: Sequence[str]) -> None:
 
 
 def describe_verdict(printer: TextStream, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
-    """The sign and the sentence that begin every summary."""
+    """Return the status symbol and the sentence that start every summary."""
     state, sentence = state_result(view, finished)
     return printer.sign(state), (sentence, "bold")
 
@@ -96,7 +97,7 @@ def _print_simulation(printer: TextStream, view: RunView) -> None:
     placeholders = [s.label for s in view.steps.values() if s.applied is not None and s.applied.stand_in]
     if placeholders:
         names = few(tuple(dict.fromkeys(placeholders)), 4)
-        printer.line(f"  placeholder charts: {plural(len(placeholders), 'release')}, named {names}")
+        printer.line(f"  placeholder charts: {plural(len(placeholders), 'release')} ({names})")
 
 
 def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -> None:
@@ -112,8 +113,8 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
 
 
 def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinished) -> None:
-    """The form of `-o plain`, which scripts search: each failed step, then ``cause:`` and ``remedy:``."""
-    # the error of a refusal has the details, such as the output of a build
+    """Print each failed step with its ``cause:`` and ``remedy:``. Scripts rely on this `-o plain` format."""
+    # If the run was refused, its own error has the details, such as the build output.
     failed = [] if refused(finished) else view.list_steps(*BAD)
     for step in failed:
         name = f"{step.cluster}/{view.name(step)}"
@@ -121,7 +122,7 @@ def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinishe
         printer.begin_section(printer.sign(step.state), (name, "bold"), outcome)
         for problem in list_step_problems(step):
             _print_cause(printer, problem)
-    if finished.error and not failed and finished.outcome != "interrupted":  # the user knows the cause
+    if finished.error and not failed and finished.outcome != "interrupted":  # no need to explain a Ctrl+C
         printer.line("")
         _print_cause(printer, from_run(finished))
     if finished.exit_code and (unfinished := view.list_steps("skipped", "cancelled")):
@@ -138,9 +139,9 @@ def _print_cause(printer: TextStream, problem: Problem) -> None:
 def _print_endpoints(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     if not finished.endpoints or finished.outcome not in ("ok", "unreachable"):
         return  # the addresses of a failed deployment are not useful
-    note = "  (simulated: your DNS does not know these names)" if view.simulated else ""
+    note = "  (simulated: these names do not resolve in your DNS)" if view.simulated else ""
     printer.begin_section(("Endpoints", "bold"), note)
-    # groups keep the rows short enough for 80 columns
+    # Grouping keeps the rows within 80 columns.
     for owner in dict.fromkeys((e.cluster, e.organization) for e in finished.endpoints):
         _print_group(printer, [e for e in finished.endpoints if (e.cluster, e.organization) == owner])
 

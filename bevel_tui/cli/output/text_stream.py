@@ -1,9 +1,9 @@
-"""Writes text to a terminal, pipe or file: without control characters, in the stream's encoding, with colour if wanted.
+"""Write text to a terminal, pipe or file in the stream's encoding, without control characters and optionally in color.
 
-The `--color` flag decides about colour, then NO_COLOR, FORCE_COLOR, CLICOLOR_FORCE, then the terminal
+Color is determined by the `--color` flag, then NO_COLOR, FORCE_COLOR and CLICOLOR_FORCE, and finally the terminal
 (https://no-color.org, https://bixense.com/clicolors/).
 
-A closed pipe or terminal, or a full disk, does not end a deployment. Output stops there.
+If the pipe or terminal closes or the disk fills up, output stops but the deployment continues.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 def is_terminal(stream: TextIO) -> bool:
-    """Whether the stream is a terminal."""
+    """Return whether the stream is a terminal."""
     try:
         return stream.isatty()
     except (AttributeError, ValueError):
@@ -33,12 +33,12 @@ def is_terminal(stream: TextIO) -> bool:
 
 
 def is_dumb(environ: Mapping[str, str]) -> bool:
-    """Whether the terminal cannot move its cursor."""
+    """Return whether the terminal does not support cursor movement."""
     return environ.get("TERM", "").lower() in ("dumb", "unknown")
 
 
 def wants_colour(flag: str, stream: TextIO, environ: Mapping[str, str]) -> bool:
-    """`flag` is ``auto``, ``always`` or ``never``."""
+    """Return whether to use color on `stream`. `flag` is ``auto``, ``always`` or ``never``."""
     if flag != "auto":
         return flag == "always"
     if environ.get("NO_COLOR"):
@@ -48,25 +48,25 @@ def wants_colour(flag: str, stream: TextIO, environ: Mapping[str, str]) -> bool:
     return is_terminal(stream) and not is_dumb(environ)
 
 
-#: commands that users paste
+#: Matches commands that users are likely to copy and paste.
 _COMMAND = re.compile(r"\b(bevel-tui|kubectl|helm|curl|openssl|nsupdate) ")
 
 
 @dataclass(slots=True)
 class TextStream:
-    """A stream of lines. `colour`: write ANSI styles; `unicode`: use signs beyond ASCII.
+    """A line-oriented output stream. `colour` enables ANSI styles, and `unicode` enables non-ASCII symbols.
 
-    On a terminal, long lines are wrapped between words. Lines with a command are not wrapped, so that a copy has no
-    line break. In commands, ``--preset FILE`` names the preset of this run.
+    On a terminal, long lines are word-wrapped, except lines with a command, which must be safe to copy. In commands,
+    ``--preset FILE`` is replaced with this run's preset.
     """
 
-    #: the option of the present command, with those that belong to it; empty if it has no preset
+    #: The current command's preset option and related options, or "" if it has no preset.
     preset_option: ClassVar[str] = ""
     stream: TextIO
     colour: bool = False
     unicode: bool = field(init=False)
     closed: bool = False
-    #: width of the terminal in cells; 0 if there is none
+    #: The terminal's width in cells, or 0 if the stream is not a terminal.
     width: int = 0
 
     def __post_init__(self) -> None:
@@ -76,7 +76,7 @@ class TextStream:
             self.width = shutil.get_terminal_size().columns
 
     def line(self, *spans: Span | str, hang: int | None = None) -> None:
-        """Write one line and flush it. On a narrow terminal, its continuation is indented by `hang` cells."""
+        """Write and flush one line. If it wraps, the continuation lines are indented by `hang` cells."""
         text = "".join(span if isinstance(span, str) else span[0] for span in spans)
         if not self.width or len(text) <= self.width or _COMMAND.search(text):
             self.raw("".join(self._span(span) for span in spans))
@@ -88,20 +88,20 @@ class TextStream:
             self.raw("".join(self._span(span) for span in piece))
 
     def begin_section(self, *spans: Span | str) -> None:
-        """Write a line after an empty one."""
+        """Write a blank line, followed by the given line."""
         self.line("")
         self.line(*spans)
 
     def sign(self, state: str) -> Span:
-        """The sign of a state in its style, with a space after it."""
+        """Return the styled symbol for a state, followed by a space."""
         return draw_sign(state, unicode=self.unicode)
 
     def label(self, state: str, width: int = 0) -> Span:
-        """The sign and the word of a state in its style. The word is padded to `width`."""
+        """Return the styled symbol and label for a state, with the label padded to `width`."""
         return f"{glyph(state, unicode=self.unicode)} {word(state):<{width}}", style(state)
 
     def problem(self, problem: Problem, *, evidence: bool = True, heading: Span | None = None, indent: int = 0) -> None:
-        """Write a problem. `heading` replaces its sign and its code, and gives it the plain labels."""
+        """Write a problem. If `heading` is given, it replaces the symbol and code, and plain labels are used."""
         from bevel_tui.views.problems import PLAIN, list_paragraphs
 
         if heading is None:
@@ -111,12 +111,12 @@ class TextStream:
         self.paragraphs(paragraphs, indent)
 
     def paragraphs(self, paragraphs: Iterable[Paragraph], indent: int = 0) -> None:
-        """Write the parts of a problem."""
+        """Write the paragraphs of a problem with hanging indents."""
         for paragraph in paragraphs:
             self.line(" " * indent, *paragraph.spans, hang=indent + paragraph.hang)
 
     def raw(self, text: str) -> None:
-        """Write a line without cleaning it, such as JSON."""
+        """Write a line, such as JSON, without sanitizing it."""
         if self.closed:
             return
         if not self.unicode:
@@ -126,7 +126,7 @@ class TextStream:
             self.stream.write(f"{text}\n")
             self.stream.flush()
         except OSError as error:  # ENOSPC: the disk is full; EIO: the terminal is gone
-            self._give_up()
+            self._discard_output()
             if not isinstance(error, BrokenPipeError) and self.stream is not sys.stderr and sys.stderr is not None:
                 TextStream(sys.stderr).line(f"warning: the rest of the output cannot be written: {error.strerror}")
 
@@ -142,7 +142,7 @@ class TextStream:
 
         return Style.parse(kind).render(text, color_system=ColorSystem.STANDARD)
 
-    def _give_up(self) -> None:
+    def _discard_output(self) -> None:
         self.closed = True
         with suppress(OSError, ValueError):
             # otherwise the interpreter prints an error about the broken pipe when it exits

@@ -1,4 +1,7 @@
-"""Lines at the end of a terminal that are redrawn in place and removed afterwards. A login can suspend them."""
+"""Show temporary lines at the bottom of the terminal and redraw them in place.
+
+An interactive login can suspend them.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,10 @@ from bevel_tui.clusters.terminal import TerminalUser, use_terminal
 
 
 class TransientLines:
-    """Call `start`, then `stop`. What the program prints meanwhile appears above; with `keeps_stdout`, only its stderr."""
+    """Lines that stay on the terminal between `start` and `stop`.
+
+    Other output appears above them. With `keeps_stdout`, only stderr is redirected in this way.
+    """
 
     def __init__(self, console: Console, *, keeps_stdout: bool = False) -> None:
         self._console = console
@@ -24,13 +30,13 @@ class TransientLines:
         self._is_started = False
 
     def start(self) -> None:
-        """Begin to use the terminal."""
+        """Claim the terminal and start drawing."""
         self._is_started = True
         self._use.enter_context(use_terminal(TerminalUser(self._suspend, is_full_screen=False)))
         self._draw()
 
     def show(self, text: Text) -> None:
-        """Replace the lines."""
+        """Replace the displayed lines with `text`."""
         self._text = text
         if self._live is not None:
             self._live.update(text, refresh=True)
@@ -49,7 +55,7 @@ class TransientLines:
             self._draw()
 
     def _draw(self) -> None:
-        # a Live that starts again would erase as many lines as it had, with the plugin's text
+        # Create a new Live each time, because a restarted one would erase lines that the credential plugin printed.
         self._live = Live(
             self._text,
             console=self._console,
