@@ -1,1 +1,4 @@
-"""What the commands do, one package for each job. An operation emits events or returns values, and never prints."""
+"""The logic behind the commands, with one package per feature.
+
+Operations emit events or return values; they never print.
+"""

@@ -1,4 +1,7 @@
-"""Blocks of requests outside a step. A user gets an error with a code for what a cluster refuses, never an ApiError."""
+"""Context managers for cluster requests made outside a step.
+
+They convert ApiError to a BevelError with a code for the user.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,10 @@ from bevel_tui.records.steps import ObjectRef
 
 @contextmanager
 def explain_api_errors(client: ClusterClient | None) -> Iterator[None]:
-    """Raise an ApiError of the block as a BevelError. `client` is None if the error names the cluster."""
+    """Convert an ApiError raised in the block to a BevelError.
+
+    Pass None for `client` if the error already identifies the cluster.
+    """
     try:
         yield
     except ApiError as error:
@@ -36,7 +42,9 @@ def explain_api_errors(client: ClusterClient | None) -> Iterator[None]:
 async def open_clusters(
     network: Network, names: Iterable[str], kubeconfig: str | None, connect: Connect = connect_client
 ) -> AsyncIterator[dict[str, ConnectedCluster]]:
-    """Connect as `connect_all` does. Clusters that the block adds to the result are closed too."""
+    """Connect to the clusters with `connect_all`, and close them on exit, including any that the block adds to the
+    dict.
+    """
     clusters = await connect_all(network, names, kubeconfig, connect)
     try:
         yield clusters
@@ -48,7 +56,10 @@ async def open_clusters(
 async def open_reachable_clusters(
     network: Network, kubeconfig: str | None, connect: Connect = connect_client
 ) -> AsyncIterator[tuple[dict[str, ConnectedCluster], dict[str, BevelError]]]:
-    """Connect to the clusters of this operator's organizations, as `connect_some` does."""
+    """Connect to the clusters of the managed organizations.
+
+    Yield the connections, and an error for each unreachable cluster.
+    """
     names = {organization.cluster for organization in network.organizations if organization.managed}
     clusters, unreachable = await connect_some(network, names, kubeconfig, connect)
     try:
@@ -59,5 +70,5 @@ async def open_reachable_clusters(
 
 
 async def read_object(access: ConnectedCluster, ref: ObjectRef) -> KubeObject:
-    """An object as it is now. Empty if it does not exist. Raises BevelError."""
+    """Read an object from the cluster, or return an empty object if it does not exist. Raises BevelError."""
     return KubeObject(await evaluate_in(access, lambda running: running.get(access.name, ref)))

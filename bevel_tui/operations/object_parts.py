@@ -1,13 +1,14 @@
-"""Parts of objects from which backups and renewals build other objects. Pure."""
+"""Helpers for copying fields from one Kubernetes object to another, used by backups and renewals."""
 
 from __future__ import annotations
 
 from bevel_tui.records.objects import MutableObject, Object
 
-#: the fields of a pod's spec that decide where it runs and how it pulls images, without the rules about other pods
+#: the pod spec fields that control where a pod runs and how it pulls images; affinity is excluded because it can refer
+#: to other pods
 SCHEDULING = ("imagePullSecrets", "nodeSelector", "tolerations")
 
 
 def select_fields(fields: Object, *names: str) -> MutableObject:
-    """Those of the named fields that are not empty."""
+    """Return the named fields, omitting any that are missing or empty."""
     return {name: fields[name] for name in names if fields.get(name)}

@@ -1,7 +1,7 @@
-"""The `pods` of an adopted network, so that the preset shows them and nodes that join later get the same.
+"""Derive the `pods` section of an adopted network's preset, so that nodes added later get the same settings.
 
-Each running release is compared with the release that the preset would install in its place. So the preset gets only
-the settings in which the network differs from Bevel's charts.
+Each running release is compared with the release that the preset would install in its place, so the preset only gets
+the settings that differ from Bevel's charts.
 """
 
 from __future__ import annotations
@@ -25,17 +25,17 @@ from bevel_tui.records.objects import ContainerSpec, PodSpec, Workload
 from bevel_tui.records.pods import RESOURCE_FIELDS, Pods, merge_trees
 from bevel_tui.records.steps import ReleaseStep
 
-#: a dotted path in `pods`, and its value in one place; None if a new release would get that value anyway
+#: a dotted path in `pods` and its value in one release; the value is None if it matches the default
 Setting = tuple[str, object]
 
 
 def describe_pods(network: Network, members: Iterable[AdoptedMember]) -> dict[str, object]:
-    """Return `pods` with each setting that all its places share, unless a new node would get it anyway."""
+    """Return the `pods` section, with the non-default settings on which all affected releases agree."""
     roles = find_roles(network)
     values_by_path: dict[str, list[object]] = {}
     for path, value in _list_settings(network, members, roles):
         values_by_path.setdefault(path, []).append(value)
-    if set(roles.values()) == {"validator"}:  # a first member has the validators' chart, and no other example
+    if set(roles.values()) == {"validator"}:  # a member added later uses the validators' chart, so copy their settings
         for field in ("volume", "resources"):
             values_by_path[f"roles.member.{field}"] = values_by_path.get(f"roles.validator.{field}", [None])
     pods: dict[str, object] = {}
@@ -77,7 +77,7 @@ def _list_volumes(network: Network, release: InstalledRelease, step: ReleaseStep
 def _list_workload_settings(release: InstalledRelease, step: ReleaseStep, role: str | None) -> Iterator[Setting]:
     if role is not None:
         yield f"roles.{role}.labels", _read_labels(release)
-    # placeholder charts do not have the amounts of Bevel's charts
+    # compare with the release's own defaults, because placeholder charts do not have the resources of Bevel's charts
     has_own_resources = dict(_find_resources(release.values)) != dict(_find_resources(release.defaults))
     planned_pods = {(obj.kind, obj.name): obj.pod_spec for obj in map(Workload, manifests(step))}
     for workload in _read_workloads(release):
@@ -102,29 +102,33 @@ def _compare_pods(
         yield from _compare_images(container.image, planned_images[container.name])
         purpose = pod_policy.find_purpose(pod, container.name)
         if is_node and purpose != "sidecar":
-            amounts = _read_amounts(container) if has_own_resources else None
+            amounts = _read_resources(container) if has_own_resources else None
             yield f"roles.{own_role}.{RESOURCE_FIELDS[purpose]}", amounts
 
 
 def _read_workloads(release: InstalledRelease) -> list[Workload]:
     try:
         return [Workload(obj) for obj in objects(release.manifest) if obj["kind"] in pod_policy.WORKLOADS]
-    except ValueError:  # Helm's parser accepts more than ours
+    except ValueError:  # Helm's YAML parser is more lenient than ours
         return []
 
 
 def _read_labels(release: InstalledRelease) -> dict[str, str]:
-    """The additional labels, which the charts take as a list of maps [besu-node/templates/node-statefulset.yaml]."""
+    """Return the release's extra labels, which the charts define as a list of maps
+    [besu-node/templates/node-statefulset.yaml].
+    """
     entries = release.value("labels.deployment", ())
     maps = [entry for entry in entries if isinstance(entry, Mapping)] if isinstance(entries, list) else []
     return {key: str(label) for entry in maps for key, label in entry.items()}
 
 
 def _compare_images(image: str, planned_image: str) -> Iterator[Setting]:
-    """Yield the replacement of an image from another repository. It has no tag if it can follow the planned one."""
-    (repository, tag), (planned_repository, planned_tag) = (
-        pod_policy.split_image(pod_policy.qualify_image(one)) for one in (image, planned_image)
-    )
+    """Yield an image override if `image` comes from a different repository than planned.
+
+    The override includes the tags only if they differ too.
+    """
+    repository, tag = pod_policy.split_image(pod_policy.qualify_image(image))
+    planned_repository, planned_tag = pod_policy.split_image(pod_policy.qualify_image(planned_image))
     if repository == planned_repository:
         return
     if (tag or ":latest") != (planned_tag or ":latest"):
@@ -141,7 +145,7 @@ def _find_resources(values: Mapping[str, object], path: str = "") -> Iterator[tu
             yield from _find_resources(value, f"{path}.{key}")
 
 
-def _read_amounts(container: ContainerSpec) -> dict[str, dict[str, str]]:
+def _read_resources(container: ContainerSpec) -> dict[str, dict[str, str]]:
     bounds = {}
     for bound, stated in (("requests", container.requests), ("limits", container.limits)):
         amounts = {name: str(amount) for name, amount in stated.items() if name in ("cpu", "memory") and amount}

@@ -1,4 +1,4 @@
-"""An adopted network as the text of a preset, and what people must know besides. Pure."""
+"""Render an adopted network as a preset file, along with notes for the user. Does no I/O."""
 
 from __future__ import annotations
 
@@ -9,21 +9,20 @@ from bevel_tui.operations.adopt.releases_to_networks import Adopted
 
 
 def preset_text(found: Adopted) -> str:
-    """The preset, with what the clusters do not tell as comments above it."""
+    """Return the preset as text, with a header comment that lists the settings that could not be detected."""
     first, _, body = dump(found.network).partition("\n")
     lines = ["# Written by bevel-tui adopt."]
     if found.unknown:
-        lines.append("# The clusters do not contain:")
+        lines.append("# Could not be read from the clusters:")
     for path, sentence in found.unknown:
         lines += textwrap.wrap(f"{path}: {sentence}", 116, initial_indent="#   ", subsequent_indent="#     ")
     return "\n".join((first, *lines, body))
 
 
 def describe_managers(found: Adopted) -> tuple[str, ...]:
-    """One sentence for each program that continues to apply releases."""
+    """Return a note for each tool, such as Flux, that will keep managing the network's releases."""
     return tuple(
-        f"{manager} applies the releases in {', '.join(places)} and will continue to do so: bevel-tui does not change "
-        f"them. "
-        "Change their values in the Git repository."
+        f"{manager} will keep managing the releases in {', '.join(places)}, and bevel-tui will not change them. "
+        "To change their values, edit the Git repository."
         for manager, places in found.managers.items()
     )

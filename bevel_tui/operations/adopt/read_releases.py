@@ -1,7 +1,6 @@
-"""Read the ledgers in clusters: releases of Helm and Argo CD with their values, ConfigMaps in the same namespaces,
-and gateways.
+"""Read what adoption needs from the clusters, without changing anything.
 
-Nothing is written.
+This covers Helm and Argo CD releases with their values, the ConfigMaps in their namespaces, and gateways.
 """
 
 from __future__ import annotations
@@ -35,12 +34,12 @@ from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.survey import FoundGateway
 from bevel_tui.tasks import gather_all, gather_or_stop
 
-#: labels of Helm's records, without earlier revisions
-_RECORDS = "owner=helm,status!=superseded,status!=uninstalled,status!=uninstalling"
+#: label selector for Helm's release records, excluding old revisions
+_RECORD_SELECTOR = "owner=helm,status!=superseded,status!=uninstalled,status!=uninstalling"
 
 
 class ContextSource(NamedTuple):
-    """A context of one kubeconfig file."""
+    """A kubeconfig file and one of its contexts."""
 
     kubeconfig: str
     context: str
@@ -48,21 +47,22 @@ class ContextSource(NamedTuple):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClusterContents:
-    """The objects of one cluster. `places` are its namespaces by platform, `managed` the networks that bevel-tui
-    deployed.
+    """The releases and gateways found in one cluster.
 
-    `gateways` is None if Services of the whole cluster cannot be read.
+    `places` maps each platform to its namespaces, and `managed` lists the networks that bevel-tui deployed. `gateways`
+    is None if the user may not list Services cluster-wide.
     """
 
     context: str
     places: Mapping[str, Sequence[AdoptedNamespace]]
     gateways: Sequence[FoundGateway] | None
     managed: frozenset[str] = frozenset()
-    #: files in a Git repository with further values of a release, by ``context/namespace/release``
+    #: each release's additional values files in Git, keyed by ``context/namespace/release``
     values_files: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    #: what Helm did not complete, by ``context/namespace/release``: the end of a sentence about the release
+    #: the problem with each release that Helm did not finish, keyed by ``context/namespace/release``; the text follows
+    #: the release's name in a sentence
     incomplete: Mapping[str, str] = field(default_factory=dict)
-    #: the kubeconfig and its context, if `context` is another name for the cluster
+    #: the real kubeconfig and context, if `context` is an alias
     source: ContextSource | None = None
 
 
@@ -73,22 +73,21 @@ async def read_clusters(
     connect: Connect = connect_client,
     sources: Mapping[str, ContextSource] = MappingProxyType({}),
 ) -> list[ClusterContents]:
-    """Read the clusters of all contexts at the same time, without `namespaces` in all of their namespaces.
+    """Read the clusters of all `contexts` concurrently. If `namespaces` is empty, read all namespaces.
 
-    `sources` are further clusters by a name for each.
-
-    Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, CLUSTER_UNREACHABLE, ACCESS_DENIED.
+    `sources` adds more clusters, each under an alias. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG,
+    CLUSTER_UNREACHABLE, ACCESS_DENIED.
     """
     async with AsyncExitStack() as stack:
 
-        async def opened(context: str) -> ClusterClient:
+        async def open_client(context: str) -> ClusterClient:
             source = sources.get(context, ContextSource(kubeconfig or "", context))
             client = await connect(source.context, source.kubeconfig or None)
             stack.push_async_callback(client.close)
             return client
 
         names = (*contexts, *sources)
-        clients = dict(zip(names, await gather_all(map(opened, names)), strict=True))
+        clients = dict(zip(names, await gather_all(map(open_client, names)), strict=True))
         applied = await _read_applications(clients)
         clusters = await gather_all(
             _read_cluster(context, client, namespaces, applied[context]) for context, client in clients.items()
@@ -97,7 +96,7 @@ async def read_clusters(
 
 
 async def _read_applications(clients: Mapping[str, ClusterClient]) -> dict[str, list[KubeObject]]:
-    """Argo CD's Applications, by the context of their destination cluster."""
+    """Return the Argo CD Applications, grouped by the context of their destination cluster."""
     applications_by_context: dict[str, list[KubeObject]] = {context: [] for context in clients}
     for home, client in clients.items():
         with explain_api_errors(client):
@@ -106,7 +105,11 @@ async def _read_applications(clients: Mapping[str, ClusterClient]) -> dict[str, 
             target = application.spec.part("destination")
             destination = target.get("server") or target.get("name")
             for context, candidate in clients.items():
-                if context == home if destination in IN_CLUSTER else destination in (candidate.server, context):
+                if destination in IN_CLUSTER:
+                    is_destination = context == home
+                else:
+                    is_destination = destination in (candidate.server, context)
+                if is_destination:
                     applications_by_context[context].append(application)
     return applications_by_context
 
@@ -129,7 +132,10 @@ async def _read_cluster(
 
 
 class _ClusterReader:
-    """Collects the releases of one cluster, in `namespaces` or else in all. Raises ApiError and ValueError."""
+    """Collects the releases in the given namespaces of one cluster, or in all namespaces if none are given.
+
+    Reading can raise ApiError or ValueError.
+    """
 
     def __init__(self, context: str, client: ClusterClient, namespaces: Sequence[str]) -> None:
         self._context = context
@@ -142,9 +148,11 @@ class _ClusterReader:
         self._values_files: dict[str, Sequence[str]] = {}
 
     async def read(self, applications: Sequence[KubeObject]) -> ClusterContents:
-        homes = (*self._namespaces, *await _record_namespaces(self._client, self._namespaces))
+        homes = (*self._namespaces, *await _find_storage_namespaces(self._client, self._namespaces))
         # with HELM_DRIVER=configmap, the records are in ConfigMaps
-        stored = [await _list_objects(self._client, kind, homes, labels=_RECORDS) for kind in ("Secret", "ConfigMap")]
+        stored = [
+            await _list_objects(self._client, kind, homes, labels=_RECORD_SELECTOR) for kind in ("Secret", "ConfigMap")
+        ]
         records = _select_current(KubeObject(record) for of_kind in stored for record in of_kind)
         foreign = [record for record in records if NETWORK not in record.labels]
         releases = await asyncio.to_thread(lambda: list(map(running, foreign)))
@@ -170,11 +178,11 @@ class _ClusterReader:
         status = record.labels["status"]
         key = f"{self._context}/{release.namespace}/{release.name}"
         if status != "deployed" and release.chart in self._platforms:
-            problem = f"has the status {status} in Helm"
+            problem = f"has Helm status {status}"
             if not await _is_in_cluster(self._client, record):
-                self._incomplete[key] = f"{problem} and has no objects; bevel-tui ignores it"
+                self._incomplete[key] = f"{problem} and no objects, so bevel-tui ignores it"
                 return
-            self._incomplete[key] = f"{problem}, but its objects exist; bevel-tui treats it as installed"
+            self._incomplete[key] = f"{problem}, but its objects exist, so bevel-tui treats it as installed"
         self._releases.append(release)
 
     async def _add_application(self, application: KubeObject) -> None:
@@ -188,7 +196,7 @@ class _ClusterReader:
             self._values_files[f"{self._context}/{release.namespace}/{release.name}"] = files
 
     async def _group_by_namespace(self) -> dict[str, list[AdoptedNamespace]]:
-        """The namespaces that have a ledger's releases, by platform."""
+        """Return the namespaces that contain ledger releases, grouped by platform."""
         places: dict[str, list[AdoptedNamespace]] = {}
         for namespace in sorted({release.namespace for release in self._releases if release.chart in self._platforms}):
             releases = [release for release in self._releases if release.namespace == namespace]
@@ -205,8 +213,10 @@ class _ClusterReader:
         return places
 
 
-async def _record_namespaces(client: ClusterClient, namespaces: Sequence[str]) -> list[str]:
-    """Other namespaces in which Flux keeps the records of releases in these ones [helm-controller: storageNamespace]."""
+async def _find_storage_namespaces(client: ClusterClient, namespaces: Sequence[str]) -> list[str]:
+    """Return any other namespaces where Flux stores the Helm records for releases in `namespaces` [helm-controller:
+    storageNamespace].
+    """
     if not namespaces:
         return []
     try:
@@ -221,9 +231,9 @@ async def _record_namespaces(client: ClusterClient, namespaces: Sequence[str]) -
 
 
 def _select_current(records: Iterable[KubeObject]) -> list[KubeObject]:
-    """The record of each release that describes its objects: the deployed revision, or else the newest one.
+    """Return the current Helm record of each release: the deployed revision if there is one, otherwise the newest.
 
-    Helm marks a release `failed` if its pods were not ready in time, and leaves them running.
+    A `failed` revision still counts, because Helm leaves the pods running when they do not become ready in time.
     """
 
     def rank(record: KubeObject) -> tuple[bool, int]:
@@ -236,7 +246,7 @@ def _select_current(records: Iterable[KubeObject]) -> list[KubeObject]:
 
 
 async def _is_in_cluster(client: ClusterClient, record: KubeObject) -> bool:
-    """Whether the objects of a release exist: one of its workloads, or any object if it has no workload."""
+    """Return whether any of the release's workloads exists. For a release without workloads, any object counts."""
     release = decode(record)
     workloads = [ref for ref in release.refs() if ref.kind in {"StatefulSet", "Deployment"}]
     for ref in workloads or release.refs():
@@ -247,8 +257,10 @@ async def _is_in_cluster(client: ClusterClient, record: KubeObject) -> bool:
 
 
 async def _with_tags(client: ClusterClient, release: RevisionValues, adoption: Adoption | None) -> RevisionValues:
-    """The release with the running versions as defaults, because the Application may not contain the chart's values
-    in Git."""
+    """Return the release with the running image tags as its defaults.
+
+    The Application may not include the chart's default values, which are in Git.
+    """
     step = ReleaseStep(
         id=release.name,
         cluster=client.context,
@@ -267,7 +279,7 @@ async def _with_tags(client: ClusterClient, release: RevisionValues, adoption: A
 
 
 async def _list_objects(client: ClusterClient, kind: str, namespaces: Iterable[str], *, labels: str) -> Objects:
-    """Objects of the given namespaces, or of all. Raises ApiError."""
+    """List the matching objects in `namespaces`, or in all namespaces if none are given. Raises ApiError."""
     if not namespaces:
         return await client.list("v1", kind, labels=labels)
     object_lists = await gather_or_stop(*(client.list("v1", kind, name, labels=labels) for name in namespaces))

@@ -1,4 +1,7 @@
-"""Convert the objects of clusters to a Network, and list the settings that they do not reveal. Pure."""
+"""Build a Network from the releases found in the clusters, and list the settings that cannot be detected.
+
+Does no I/O.
+"""
 
 from __future__ import annotations
 
@@ -25,15 +28,18 @@ from bevel_tui.records.preset_problem import format_path
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import quoted
 
-#: the variable for Vault's token in the preset; the value itself is not read from a cluster
+#: the environment variable that the preset uses for the Vault token; the token itself is never read from a cluster
 VAULT_TOKEN = "VAULT_TOKEN"  # noqa: S105 - a variable's name
 _PROVIDERS = frozenset(get_args(Cluster.model_fields["provider"].annotation))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Adopted:
-    """An adopted network. `unknown` contains settings that the clusters do not reveal, as pairs of the preset's field
-    and a sentence. `managers` contains the namespaces of programs that continue to apply releases, such as Flux."""
+    """An adopted network.
+
+    `unknown` lists the settings that could not be detected, as (preset field, explanation) pairs. `managers` maps each
+    tool that still manages releases, such as Flux, to its namespaces.
+    """
 
     network: Network
     unknown: tuple[tuple[str, str], ...] = ()
@@ -42,8 +48,10 @@ class Adopted:
 
 @dataclass(frozen=True, slots=True)
 class RunningNetwork:
-    """A network that another program deployed. `kind` is its platform, `places` are its namespaces, and `clusters` are
-    all that were read."""
+    """A network that was deployed by another tool.
+
+    `kind` is its platform and `places` are its namespaces. `clusters` holds every cluster that was read.
+    """
 
     kind: str
     places: tuple[AdoptedNamespace, ...] = field(repr=False)
@@ -51,17 +59,17 @@ class RunningNetwork:
 
     @property
     def title(self) -> str:
-        """The ledger's name."""
+        """The display name of the ledger platform."""
         return platform(self.kind).title
 
     @property
     def label(self) -> str:
-        """The ledger's name and the namespaces, to choose the network from several."""
+        """The platform name and the namespaces, shown when the user has to choose between networks."""
         return f"{self.title}: {', '.join(map(str, self.places))}"
 
     @property
     def managers(self) -> Mapping[str, tuple[str, ...]]:
-        """Programs that continue to apply releases, such as Flux, each with its namespaces."""
+        """The namespaces managed by each external tool, such as Flux."""
         namespaces_by_manager: dict[str, list[str]] = {}
         for place in self.places:
             for manager in {release.manager for release in place.releases} - {""}:
@@ -69,9 +77,9 @@ class RunningNetwork:
         return {manager: tuple(sorted(namespaces)) for manager, namespaces in namespaces_by_manager.items()}
 
     def describe(self, name: str | None = None) -> Adopted:
-        """Describe it as a preset. `name`: the network's name in it; default: made from the founder and the platform.
+        """Describe the network as a preset called `name`. The default name combines the founder and the platform.
 
-        Raises BevelError(USAGE) if a preset cannot describe it.
+        Raises BevelError(USAGE) if a preset cannot describe the network.
         """
         return _describe_network(self, name)
 
@@ -81,23 +89,23 @@ class NoNetworkError(BevelError):
 
 
 class SeveralNetworksError(BevelError):
-    """The clusters contain more than one network. `networks` contains the title of each, and its namespaces."""
+    """The clusters contain more than one network. `networks` lists each network's label and namespaces."""
 
     def __init__(self, contexts_text: str, groups: Sequence[RunningNetwork]) -> None:
         self.networks = tuple((group.label, tuple(place.namespace for place in group.places)) for group in groups)
         super().__init__(
             Code.USAGE,
-            f"There are {len(groups)} networks in {contexts_text}, but a preset describes only one.",
+            f"There are {len(groups)} networks in {contexts_text}, but a preset can describe only one.",
             details=tuple(title for title, _ in self.networks),
             remedy="Specify the namespaces for one network: " + " ".join(f"-n {name}" for name in self.networks[0][1]),
         )
 
 
 def describe(clusters: Sequence[ClusterContents], name: str | None = None) -> Adopted:
-    """Describe the only network in these clusters.
+    """Describe the single network in these clusters as a preset.
 
-    Raises SeveralNetworksError for several networks, and BevelError(USAGE) for none or for one that a preset cannot
-    describe.
+    Raises SeveralNetworksError if there is more than one network, and BevelError(USAGE) if there is none or a preset
+    cannot describe it.
     """
     networks = running_networks(clusters)
     if len(networks) > 1:
@@ -119,7 +127,7 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
             remedy="To see their pods and releases, run bevel-tui status --context CONTEXT.",
         )
     try:
-        _refuse_earlier_charts(record, places)
+        _refuse_old_charts(record, places)
         description = adoption.describe(places)
     except ValueError as error:
         context = quoted(places[0].cluster)
@@ -137,13 +145,13 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
     pods = describe_pods(network, description.members)
     if pods:
         network = _validate_document({**document, "pods": pods})
-    unknown = [(path, sentence) for path, sentence in unknown if not _is_needless(path, network)]
+    unknown = [(path, sentence) for path, sentence in unknown if not _is_irrelevant_gateway(path, network)]
     unknown += _report_releases(clusters, places)
     return Adopted(network=network, unknown=(*description.unknown, *unknown), managers=running.managers)
 
 
 def _name_clusters(clusters: Sequence[ClusterContents]) -> dict[str, str]:
-    """A unique name in the preset for each context."""
+    """Map each context to a unique cluster name for the preset."""
     names: dict[str, str] = {}
     for cluster in clusters:
         slug = _make_slug(cluster.context)
@@ -152,7 +160,7 @@ def _name_clusters(clusters: Sequence[ClusterContents]) -> dict[str, str]:
 
 
 def _validate_document(document: dict[str, object]) -> Network:
-    """Return the Network. Raises BevelError(USAGE) with all reasons why the other commands would refuse its preset."""
+    """Validate the document and return the Network. Raises BevelError(USAGE) listing every error in it."""
     network, problems = validate_data(document)
     errors = [f"{format_path(problem.path)}: {problem.message}" for problem in problems if is_refusal(problem)]
     if network is None or errors:
@@ -165,13 +173,13 @@ def _unsupported_error(details: Iterable[str]) -> BevelError:
         Code.USAGE,
         "The clusters contain settings that a preset does not support.",
         details=tuple(details),
-        remedy="Nothing was written. If the network has more clusters or namespaces, specify all of them. "
+        remedy="Nothing was written. If the network spans more clusters or namespaces, specify all of them. "
         "bevel-tui status and bevel-tui diagnose work without a preset.",
     )
 
 
-def _is_needless(path: str, network: Network) -> bool:
-    """Whether an unknown gateway of a cluster is irrelevant, because no deployment would install one there."""
+def _is_irrelevant_gateway(path: str, network: Network) -> bool:
+    """Return whether `path` refers to an undetected gateway in a cluster where no deployment would install one anyway."""
     path_match = re.fullmatch(r"clusters\[(\d+)\]\.existing_gateway", path)
     if path_match is None:
         return False
@@ -184,17 +192,17 @@ def _is_needless(path: str, network: Network) -> bool:
 
 
 def _report_releases(clusters: Sequence[ClusterContents], places: Sequence[AdoptedNamespace]) -> list[tuple[str, str]]:
-    """Report the releases that Helm did not complete, and those whose Application takes values from files."""
+    """Return notes about releases that Helm did not finish, and about Applications that load values from files."""
     sentences = [(name, f"release {name} {end}") for cluster in clusters for name, end in cluster.incomplete.items()]
     for cluster in clusters:
         for name, files in cluster.values_files.items():
-            sentence = f"values of release {name} in {', '.join(files)} of the Git repository; compare them"
+            sentence = f"release {name} also has values in Git ({', '.join(files)}); compare them with the preset"
             sentences.append((name, sentence))
     return [("organizations", text) for name, text in sentences if name.rpartition("/")[0] in map(str, places)]
 
 
-def _refuse_earlier_charts(record: Platform, places: Sequence[AdoptedNamespace]) -> None:
-    """Raise ValueError if a release has a chart of Bevel before v1.1.0."""
+def _refuse_old_charts(record: Platform, places: Sequence[AdoptedNamespace]) -> None:
+    """Raise ValueError if a release uses a chart from before Bevel v1.1.0."""
     for place in places:
         for release in place.releases:
             first = record.first_chart_versions.get(release.chart)
@@ -207,7 +215,7 @@ def _refuse_earlier_charts(record: Platform, places: Sequence[AdoptedNamespace])
 
 
 def running_networks(clusters: Sequence[ClusterContents]) -> tuple[RunningNetwork, ...]:
-    """The networks in these clusters that bevel-tui did not deploy. Raises NoNetworkError."""
+    """Return the networks in these clusters that bevel-tui did not deploy. Raises NoNetworkError if there are none."""
     by_platform: dict[str, list[AdoptedNamespace]] = {}
     for cluster in clusters:
         for kind, places in cluster.places.items():
@@ -223,7 +231,10 @@ def running_networks(clusters: Sequence[ClusterContents]) -> tuple[RunningNetwor
 
 
 def _group_networks(adoption: Adoption, places: Iterable[AdoptedNamespace]) -> list[list[AdoptedNamespace]]:
-    """The namespaces of each network. Those of one network share a genesis, a channel or a CA certificate."""
+    """Group namespaces into networks.
+
+    Namespaces belong together if they share a genesis, a channel or a CA certificate.
+    """
     groups: list[tuple[set[str], list[AdoptedNamespace]]] = []
     for place in places:
         shared_values = set(adoption.shared(place))
@@ -240,8 +251,8 @@ def _no_network_error(clusters: Sequence[ClusterContents]) -> NoNetworkError:
     if managed:
         return NoNetworkError(
             Code.USAGE,
-            f"bevel-tui deployed {', '.join(managed)} in {contexts_text} itself; there is nothing to adopt.",
-            remedy=f"Open it: bevel-tui dashboard --context {quoted(clusters[0].context)}",
+            f"There is nothing to adopt in {contexts_text}: bevel-tui already manages {', '.join(managed)}.",
+            remedy=f"To open the dashboard, run: bevel-tui dashboard --context {quoted(clusters[0].context)}",
         )
     return NoNetworkError(
         Code.USAGE,
@@ -266,7 +277,7 @@ def _build_document(
     gateway = _find_gateway_type(releases)
     names = _name_clusters(clusters)
     entries, unknown = _build_clusters(clusters, description, names, gateway)
-    vault, vault_questions = _describe_vault(releases)
+    vault, unknown_vault_settings = _describe_vault(releases)
     ports = [port for member in description.members for port in member.ports.values()]
     homes = {entry["name"]: entry for entry in entries}
     document: dict[str, object] = {
@@ -282,23 +293,23 @@ def _build_document(
         ],
         **({"vault": vault} if vault else {}),
     }
-    return document, unknown + vault_questions
+    return document, unknown + unknown_vault_settings
 
 
-def _find_commonest(texts: Iterable[str]) -> str:
-    """The most frequent text that is not empty, and the first among equals. Empty without any."""
+def _find_most_common(texts: Iterable[str]) -> str:
+    """Return the most common non-empty string, or "" if there is none. The first one wins a tie."""
     return next((text for text, _ in Counter(texts).most_common() if text), "")
 
 
 def _find_gateway_type(releases: Iterable[InstalledRelease]) -> str:
     proxies = (_read_proxy(release, "provider") for release in releases)
-    return _find_commonest(proxy for proxy in proxies if proxy != "none") or "none"
+    return _find_most_common(proxy for proxy in proxies if proxy != "none") or "none"
 
 
 def _build_clusters(
     clusters: Sequence[ClusterContents], description: Description, names: Mapping[str, str], gateway: str
 ) -> tuple[list[dict[str, object]], list[tuple[str, str]]]:
-    """The entries of the clusters that have members, and their open questions."""
+    """Return the preset entries for the clusters that have members, and the settings that could not be detected."""
     entries: list[dict[str, object]] = []
     unknown = []
     for cluster in clusters:
@@ -306,8 +317,8 @@ def _build_clusters(
         if not places:
             continue
         releases = [release for place in places for release in place.releases]
-        entry, open_questions = _build_cluster(cluster, releases, names[cluster.context], gateway)
-        unknown += [(f"clusters[{len(entries)}].{key}", sentence) for key, sentence in open_questions]
+        entry, unknown_settings = _build_cluster(cluster, releases, names[cluster.context], gateway)
+        unknown += [(f"clusters[{len(entries)}].{key}", sentence) for key, sentence in unknown_settings]
         entries.append({**entry, **description.clusters.get(cluster.context, {})})
     return entries, unknown
 
@@ -315,7 +326,7 @@ def _build_clusters(
 def _build_organization(
     kind: str, member: AdoptedMember, home: Mapping[str, object], gateway: str
 ) -> dict[str, object]:
-    """`home` is the entry of its cluster, which has the domain of most hosts there."""
+    """Return the organization's preset entry. `home` is its cluster's entry, which provides the default domain."""
     record = platform(kind)
     domain = _find_suffix(member.place.releases, gateway)
     conventional = member.place.namespace == f"{member.name}-{record.namespace_suffix}"
@@ -349,27 +360,29 @@ def _build_cluster(
     for candidate in cluster.gateways or ():
         if candidate.kind == gateway:
             return {**entry, "existing_gateway": {"namespace": candidate.namespace, "service": candidate.service}}, []
-    reason = "Services cannot be read" if cluster.gateways is None else f"no Service for {gateway} was recognised"
+    reason = "Services cannot be read" if cluster.gateways is None else f"no {gateway} Service was found"
     sentence = f"{reason}; specify the gateway's Service, or a deployment will install another gateway"
     return entry, [("existing_gateway", sentence)]
 
 
 def _find_provider(releases: Iterable[InstalledRelease]) -> str:
-    """The cloud provider that most releases with volumes name. Others may have the chart's default, which has no effect
-    there."""
+    """Return the most common cloud provider, preferring releases that have volumes.
+
+    Releases without volumes may still have the chart's default provider, because the value has no effect on them.
+    """
     naming = [release for release in releases if release.text("global.cluster.provider") in _PROVIDERS]
     with_volumes = [release for release in naming if release.value("storage")]
-    return _find_commonest(release.text("global.cluster.provider") for release in with_volumes or naming)
+    return _find_most_common(release.text("global.cluster.provider") for release in with_volumes or naming)
 
 
 def _read_proxy(release: InstalledRelease, key: str) -> str:
-    """Return a value about the gateway. Some charts have these values outside `global`."""
+    """Return a gateway setting from the release's values. Some charts define these outside `global`."""
     return release.text(f"global.proxy.{key}") or release.text(f"proxy.{key}")
 
 
 def _find_suffix(releases: Iterable[InstalledRelease], gateway: str) -> str:
-    """The domain of most hosts behind the gateway. Empty without any."""
-    return _find_commonest(
+    """Return the most common domain of the hosts behind the gateway, or "" if there are none."""
+    return _find_most_common(
         (_read_proxy(release, "externalUrlSuffix") or _read_proxy(release, "external_url")).lower()
         for release in releases
         if _read_proxy(release, "provider") == gateway
@@ -392,7 +405,7 @@ def _describe_vault(releases: Iterable[InstalledRelease]) -> tuple[dict[str, obj
 
 
 def _find_port_range(ports: Sequence[int]) -> dict[str, str]:
-    """The gateway's port range, if the default does not contain all ports in use. Port 443 belongs to no range."""
+    """Return a port range for the gateway if the default range does not cover all ports in use. Port 443 is ignored."""
     ports = [port for port in ports if port != 443]
     low, _, high = str(Gateway.model_fields["p2p_ports"].default).partition("-")
     if all(int(low) <= port <= int(high) for port in ports):
@@ -401,5 +414,5 @@ def _find_port_range(ports: Sequence[int]) -> dict[str, str]:
 
 
 def _make_slug(text: str) -> str:
-    """A name for the preset: lower-case letters, digits and dashes."""
+    """Convert text to a valid preset name made of lowercase letters, digits and dashes."""
     return re.sub(r"[^a-z0-9]+", "-", text.lower()).strip("-")[-63:].strip("-") or "cluster"

@@ -1,1 +1,1 @@
-"""Backups of an organization's data that no other node can provide, in one encrypted file."""
+"""Back up and restore the data that an organization cannot recover from other nodes, using one encrypted file."""

@@ -1,6 +1,7 @@
-"""Backups as files in the age format (https://age-encryption.org/v1). `age` can decrypt them without bevel-tui.
+"""Read and write backup files in the age format (https://age-encryption.org/v1), so `age` can decrypt them without
+bevel-tui.
 
-The content is a Kubernetes List as JSON, with an additional header.
+The decrypted content is a Kubernetes List in JSON, with an additional header.
 """
 
 from __future__ import annotations
@@ -22,11 +23,11 @@ from bevel_tui.records.text import text_files
 from bevel_tui.records.text.bounded_parsers import load_json
 
 FORMAT = "bevel-tui/backup/v1"
-#: format of a backup with volumes or secrets of Vault; older versions must refuse it, because they would restore only
-#: a part
+#: the format of backups that include volumes or Vault secrets; older versions must refuse these, because they would
+#: restore only part of the data
 WITH_MORE = "bevel-tui/backup/v2"
-#: maximum size in bytes; an organization's backup has a few hundred kB
-_LARGEST = 256 * 1024 * 1024
+#: maximum size in bytes; a typical backup is a few hundred kB
+_MAX_BYTES = 256 * 1024 * 1024
 _MAX_VALUES = 1_000_000
 #: what age reports if the file is intact but encrypted to other keys
 _NO_MATCHING_KEY = "no matching keys"
@@ -34,11 +35,11 @@ _NO_MATCHING_KEY = "no matching keys"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SavedVolume:
-    """A node's volume. `claim` and `storage_class` are its objects in a form that can be created again.
+    """A backed-up volume of a node. `claim` and `storage_class` are the manifests needed to recreate it.
 
-    The content is either an archive or a snapshot. An archive is in the encrypted `file` beside the backup. `size` is
-    its unencrypted size in bytes, `digest` the SHA-256 of the encrypted file. A `snapshot` is kept by the storage
-    provider and has a name, `driver` and `handle`.
+    The data is stored either as an archive or as a snapshot. For an archive, `file` is the encrypted file next to the
+    backup, `size` is the unencrypted size in bytes, and `digest` is the SHA-256 of the encrypted file. A `snapshot`
+    stays with the storage provider and is identified by a name, a `driver` and a `handle`.
     """
 
     release: str
@@ -62,8 +63,10 @@ class SavedVolume:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Backup:
-    """The keys, genesis and certificates of an organization, as Kubernetes objects. `taken` is a time in UTC (RFC
-    3339), `context` the kubeconfig context of its cluster."""
+    """An organization's keys, genesis and certificates, stored as Kubernetes objects.
+
+    `taken` is the time of the backup in UTC (RFC 3339), and `context` is the kubeconfig context of the source cluster.
+    """
 
     network: str
     organization: str
@@ -76,7 +79,7 @@ class Backup:
     vault: dict[str, dict[str, object]] = field(default_factory=dict)
 
     def __repr__(self) -> str:
-        return f"<backup of {self.organization}, {len(self.objects)} objects>"  # never their content
+        return f"<backup of {self.organization}, {len(self.objects)} objects>"  # never show the content
 
 
 class _StoredMetadata(BaseModel):
@@ -94,15 +97,15 @@ class _StoredObject(BaseModel):
 
 
 def file_stem(backup: Backup) -> str:
-    """The common beginning of the names of a backup's files. It contains the time to the second."""
+    """Return the prefix shared by all file names of a backup. It includes a timestamp with one-second precision."""
     return f"{backup.network}.{backup.organization}.{backup.taken.replace(':', '')}"
 
 
 def seal(backup: Backup, recipients: Iterable[str]) -> bytes:
-    """Encrypt a backup to public keys: ``age1...``, or ``ssh-ed25519 ...`` and ``ssh-rsa ...`` as in an
-    authorized_keys file.
+    """Encrypt a backup to the given public keys.
 
-    Raises BevelError(usage) without keys, and for invalid ones.
+    Keys are either ``age1...``, or ``ssh-ed25519 ...`` and ``ssh-rsa ...`` as in an authorized_keys file. Raises
+    BevelError(usage) if there are no keys or a key is invalid.
     """
     import pyrage
 
@@ -117,8 +120,10 @@ def seal(backup: Backup, recipients: Iterable[str]) -> bytes:
 
 
 def unseal(content: bytes, identities: Sequence[bytes]) -> Backup:
-    """Decrypt a backup with private keys, in the files' format of `age-keygen` or `ssh-keygen`. Raises
-    BevelError(usage)."""
+    """Decrypt a backup using the contents of private key files from `age-keygen` or `ssh-keygen`.
+
+    Raises BevelError(usage).
+    """
     import pyrage
 
     keys = [key for text in identities for key in private_keys(text)]
@@ -127,7 +132,7 @@ def unseal(content: bytes, identities: Sequence[bytes]) -> Backup:
     except pyrage.DecryptError as error:
         remedy = "The file is incomplete, damaged or not a backup. Use another copy of it, or an earlier backup."
         if _NO_MATCHING_KEY in str(error).lower():
-            remedy = "Use the matching private key."
+            remedy = "Use a private key that matches one of the backup's recipients."
         raise BevelError(Code.USAGE, f"The backup cannot be decrypted: {error}.", remedy=remedy) from None
     except (ValueError, KeyError, TypeError, AttributeError):
         raise BevelError(
@@ -138,7 +143,10 @@ def unseal(content: bytes, identities: Sequence[bytes]) -> Backup:
 
 
 def _read_backup(document: Any) -> Backup:
-    """Raises ValueError, KeyError, TypeError or AttributeError unless each part has the form that a restore relies on."""
+    """Parse and validate a decrypted backup.
+
+    Raises ValueError, KeyError, TypeError or AttributeError if it is malformed.
+    """
     header = document["backup"]
     if header.pop("format") not in {FORMAT, WITH_MORE}:
         raise KeyError("format")
@@ -148,23 +156,28 @@ def _read_backup(document: Any) -> Backup:
     for volume in backup.volumes:
         _StoredMetadata.model_validate(volume.claim["metadata"])
         if Path(volume.file).name != volume.file:
-            raise ValueError("a volume's file is beside the backup")
+            raise ValueError("a volume's file must be in the same directory as the backup")
     return backup
 
 
 def read_file(path: Path) -> bytes:
-    """A file's content. Raises BevelError(usage)."""
+    """Return the contents of a backup or key file. Raises BevelError(usage) if the file is too large or unreadable."""
     try:
-        return text_files.read_bytes(path, _LARGEST)
+        return text_files.read_bytes(path, _MAX_BYTES)
     except text_files.TooLargeError as error:
         raise BevelError(Code.USAGE, f"{path} is too large to be a backup or a key: it is {error}.") from None
     except OSError as error:
-        raise BevelError(Code.USAGE, f"{path} cannot be read: {error.strerror}.", remedy="Name another file.") from None
+        raise BevelError(
+            Code.USAGE, f"{path} cannot be read: {error.strerror}.", remedy="Specify a different file."
+        ) from None
 
 
 def write_new(path: Path, content: bytes) -> Path:
-    """Write a file that only its owner can read, and return its path. An existing file is never replaced: the new one
-    gets a number in its name then. Raises BevelError(usage)."""
+    """Write a file that only its owner can read, and return its path.
+
+    If the file already exists, a number is added to the new file's name instead of overwriting it. Raises
+    BevelError(usage).
+    """
     partial = path.with_name(f".{path.name}.part")
     try:
         path.parent.mkdir(parents=True, exist_ok=True)
@@ -179,18 +192,18 @@ def write_new(path: Path, content: bytes) -> Path:
     except OSError as error:
         partial.unlink(missing_ok=True)
         raise unwritable_error(path, error.strerror) from None
-    raise AssertionError("a count has no end")
+    raise AssertionError("unreachable: itertools.count() is infinite")
 
 
 def unwritable_error(path: Path, reason: str | None) -> BevelError:
-    """The error for a file of a backup that cannot be created."""
-    return BevelError(Code.USAGE, f"{path} cannot be written: {reason}.", remedy="Name another folder.")
+    """Return the error to raise when a backup file cannot be written."""
+    return BevelError(Code.USAGE, f"{path} cannot be written: {reason}.", remedy="Specify a different directory.")
 
 
 def rename_new(path: Path, wanted: Path) -> bool:
-    """Rename a file unless another one has the new name. Raises OSError."""
+    """Rename a file unless the new name is taken, and return whether it was renamed. Raises OSError."""
     try:
-        os.close(os.open(wanted, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))  # works without hard links, too
+        os.close(os.open(wanted, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))  # does not need hard link support
     except FileExistsError:
         return False
     path.replace(wanted)

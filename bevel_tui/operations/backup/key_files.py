@@ -1,4 +1,4 @@
-"""Public and private keys for backups: keys of age (X25519) and of SSH (ed25519, RSA)."""
+"""Parse the public and private keys used to encrypt backups: age (X25519) and SSH (ed25519, RSA) keys."""
 
 from __future__ import annotations
 
@@ -10,24 +10,24 @@ from bevel_tui.records.errors import BevelError, Code
 if TYPE_CHECKING:
     import pyrage
 
-_MAKE = (
-    "Create a key with `age-keygen -o key.txt` (with age 1.4 or newer: `age-keygen -pq=false -o key.txt`), or use an SSH key of type "
-    "ed25519. Store the private key separately from the backup."
+_CREATE_KEY_REMEDY = (
+    "Create a key with `age-keygen -o key.txt` (with age 1.4 or newer: `age-keygen -pq=false -o key.txt`), or use an "
+    "ed25519 SSH key. Store the private key separately from the backup."
 )
-_UNPROTECTED_COPY = (
+_DECRYPT_COPY_REMEDY = (
     "Remove the passphrase from a copy of the key, and delete the copy after the restore: "
     "cp KEY-FILE key-copy && ssh-keygen -p -f key-copy"
 )
-#: prefixes of public and private post-quantum keys, which age creates by default from version 1.4 on
+#: prefixes of public and private post-quantum keys, which age 1.4 and later creates by default
 _POST_QUANTUM = ("age1pq1", "AGE-SECRET-KEY-PQ-")
 _ENCRYPTED = (b"age-encryption.org/v1\n", b"-----BEGIN AGE ENCRYPTED FILE-----")
 
 
 def parse_recipients(recipients: Iterable[str]) -> list[pyrage.x25519.Recipient | pyrage.ssh.Recipient]:
-    """Convert public keys to objects of the library. Raises BevelError(usage)."""
+    """Parse public keys into pyrage recipients. Raises BevelError(usage) if there are no keys or a key is invalid."""
     keys = [_parse_recipient(text) for text in recipients]
     if not keys:
-        raise BevelError(Code.USAGE, "A backup needs a public key for encryption.", remedy=_MAKE)
+        raise BevelError(Code.USAGE, "A backup needs a public key for encryption.", remedy=_CREATE_KEY_REMEDY)
     return keys
 
 
@@ -42,17 +42,21 @@ def _parse_recipient(text: str) -> pyrage.x25519.Recipient | pyrage.ssh.Recipien
         return kind.Recipient.from_str(text)
     except pyrage.RecipientError:
         description = "a private key" if "SECRET" in text.upper() or "PRIVATE" in text.upper() else repr(text[:60])
-        raise BevelError(Code.USAGE, f"This is not a public key for encryption: {description}.", remedy=_MAKE) from None
+        raise BevelError(
+            Code.USAGE, f"Expected a public key for encryption, but got {description}.", remedy=_CREATE_KEY_REMEDY
+        ) from None
 
 
 def _unsupported_key_error(key_kind: str, key_start: str) -> BevelError:
     message = f"This {key_kind} age key is a post-quantum key ({key_start}...), which bevel-tui does not support yet."
-    return BevelError(Code.USAGE, message, remedy=_MAKE)
+    return BevelError(Code.USAGE, message, remedy=_CREATE_KEY_REMEDY)
 
 
 def private_keys(content: bytes) -> list[pyrage.x25519.Identity | pyrage.ssh.Identity]:
-    """The keys in a file of `age-keygen` or `ssh-keygen`, as objects of the library. Raises BevelError(usage), also for
-    files with a passphrase: see `unlock_key_file`."""
+    """Parse a key file from `age-keygen` or `ssh-keygen` into pyrage identities.
+
+    Raises BevelError(usage) if the file is invalid or passphrase-protected. Use `unlock_key_file` to decrypt it first.
+    """
     import pyrage
 
     if content.startswith(_ENCRYPTED):
@@ -67,8 +71,8 @@ def private_keys(content: bytes) -> list[pyrage.x25519.Identity | pyrage.ssh.Ide
     except (pyrage.IdentityError, UnicodeDecodeError) as error:
         if _has_passphrase(content):
             message = "The SSH key is encrypted with a passphrase."
-            raise BevelError(Code.USAGE, message, remedy=_UNPROTECTED_COPY) from None
-        raise BevelError(Code.USAGE, f"The private key cannot be read: {error}.", remedy=_MAKE) from None
+            raise BevelError(Code.USAGE, message, remedy=_DECRYPT_COPY_REMEDY) from None
+        raise BevelError(Code.USAGE, f"The private key cannot be read: {error}.", remedy=_CREATE_KEY_REMEDY) from None
     if keys:
         return keys
     if any(line.startswith(_POST_QUANTUM[1]) for line in lines):
@@ -82,9 +86,10 @@ def _is_private(line: str) -> bool:
 
 
 def unlock_key_file(content: bytes, ask: Callable[[], str]) -> bytes:
-    """The content of a key file without its passphrase, which `ask` returns. Files without one are returned unchanged.
+    """Decrypt a passphrase-protected key file, calling `ask` for the passphrase. Unprotected files are returned
+    unchanged.
 
-    Raises BevelError(usage) for a wrong passphrase.
+    Raises BevelError(usage) if the passphrase is wrong.
     """
     import pyrage
 
@@ -104,7 +109,9 @@ def _unlock_ssh_key(content: bytes, ask: Callable[[], str]) -> bytes:
     try:
         key = load(content, ask().encode())
     except UnsupportedAlgorithm as error:
-        raise BevelError(Code.USAGE, f"The SSH key cannot be decrypted: {error}.", remedy=_UNPROTECTED_COPY) from None
+        raise BevelError(
+            Code.USAGE, f"The SSH key cannot be decrypted: {error}.", remedy=_DECRYPT_COPY_REMEDY
+        ) from None
     except ValueError as error:
         raise _passphrase_error(str(error)) from None
     return key.private_bytes(
@@ -113,14 +120,14 @@ def _unlock_ssh_key(content: bytes, ask: Callable[[], str]) -> bytes:
 
 
 def _has_passphrase(content: bytes) -> bool:
-    """Whether an SSH key is encrypted."""
+    """Return whether an SSH key is protected by a passphrase."""
     from cryptography.hazmat.primitives import serialization
 
     if b"ENCRYPTED" in content.partition(b"\n\n")[0]:
         return True
     try:
         serialization.load_ssh_private_key(content, None)
-    except TypeError:  # the library's error for a missing passphrase
+    except TypeError:  # raised by cryptography when a passphrase is required
         return True
     except Exception:  # the caller reports an unreadable key
         return False

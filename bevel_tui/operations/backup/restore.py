@@ -1,7 +1,7 @@
-"""Restore an organization's keys, genesis and certificates into a cluster that does not have them.
+"""Restore an organization's keys, genesis and certificates to a cluster where they are missing.
 
-Bevel's charts use existing keys and an existing genesis. The next deployment therefore restores the same organization
-in the same ledger.
+Bevel's charts reuse existing keys and an existing genesis, so the next deployment brings back the same organization on
+the same ledger.
 """
 
 from __future__ import annotations
@@ -37,26 +37,29 @@ from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
-#: timeout in seconds for the backup's cluster, which may be lost
-_OLD_CLUSTER = 15.0
-#: timeout in seconds for the deletion of the organization's namespace
-_DELETION = 90.0
+#: timeout in seconds for querying the backup's source cluster, which may no longer exist
+_SOURCE_CLUSTER_TIMEOUT = 15.0
+#: timeout in seconds for a pending deletion of the organization's namespace to finish
+_DELETION_TIMEOUT = 90.0
 
 
 async def restore(
     backup: Backup, context: str, kubeconfig: str | None = None, vault: str | None = None, allowed: Collection[str] = ()
 ) -> int:
-    """Create the missing objects of a backup, and return their number, including secrets in Vault. Existing objects
-    stay as they are: the network may have changed since the backup. `vault` is the address at which this machine
-    reaches Vault, or ``none`` to skip Vault. `allowed` are the names of ``--allow-destructive``.
+    """Create the backup's missing objects and Vault secrets, and return how many were created.
 
-    Raises BevelError(destructive-change) if the cluster has another private key or genesis, if its records describe
-    another ledger, or if the organization's nodes still run in the backup's cluster. Nothing is changed then.
+    Existing objects are left unchanged, because the network may have changed since the backup. `vault` is Vault's
+    address as seen from this machine, or ``none`` to skip Vault. `allowed` holds the names passed to
+    ``--allow-destructive``.
+
+    Raises BevelError(destructive-change), without changing anything, if the cluster has a different private key or
+    genesis, if its records describe a different ledger, or if the organization's nodes are still running in the
+    backup's source cluster.
     """
     former_nodes: list[FormerNodes] = []
 
     async def read_former_nodes(_: NodesInFormerCluster) -> FormerNodes:
-        if not former_nodes:  # a lost cluster is waited for only once
+        if not former_nodes:  # wait for an unreachable cluster only once
             former_nodes.append(await _read_former_nodes(backup, context, kubeconfig))
         return former_nodes[0]
 
@@ -72,7 +75,7 @@ async def restore(
 
 
 async def execute(proposal: RestoreProposal, access: ConnectedCluster, backup: Backup, vault: str | None) -> int:
-    """Create the missing objects and Vault's secrets, and return their number. Raises BevelError and ApiError."""
+    """Create the missing objects and Vault secrets, and return how many were created. Raises BevelError or ApiError."""
     written = 0
     if backup.vault:
         network = read_deployed_network(backup)
@@ -84,22 +87,22 @@ async def execute(proposal: RestoreProposal, access: ConnectedCluster, backup: B
         ]
     for record in proposal.outdated:
         await access.client.replace(_mark_restored(KubeObject(record), backup))
-    if not all(created):  # a controller of the cluster has created objects meanwhile, which may contradict the backup
+    if not all(created):  # a controller created some objects in the meantime, and they may conflict with the backup
         await evaluate_in(access, partial(list_missing_objects, backup), backup.network)
     return sum(created) + written
 
 
 async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
-    """Wait until a namespace of the backup is gone if it is being deleted. Raises BevelError and ApiError."""
+    """Wait for any pending deletion of the backup's namespaces to finish. Raises BevelError or ApiError."""
     for name in list_namespaces(backup):
         ref = ObjectRef("v1", "Namespace", name)
         if not (await read_object(access, ref)).is_being_deleted:
             continue
         try:
-            async with asyncio.timeout(_DELETION):
+            async with asyncio.timeout(_DELETION_TIMEOUT):
                 await until_gone(access.client, ref)
         except TimeoutError:
-            message = f"Namespace {name} is still being deleted after {_DELETION:.0f} s. Nothing was changed."
+            message = f"Namespace {name} is still being deleted after {_DELETION_TIMEOUT:.0f} s. Nothing was changed."
             remedy = f"Find out what is blocking the deletion: {kubectl(access.context)} get namespace {name} -o yaml"
             raise BevelError(Code.STEP_FAILED, message, remedy=remedy) from None
 
@@ -109,7 +112,7 @@ async def _read_former_nodes(backup: Backup, context: str, kubeconfig: str | Non
     if (context, kubeconfig) != (backup.context, former_kubeconfig):
         with contextlib.suppress(BevelError, TimeoutError):
             async with (
-                asyncio.timeout(_OLD_CLUSTER),
+                asyncio.timeout(_SOURCE_CLUSTER_TIMEOUT),
                 connect_cluster(backup.cluster, backup.context, former_kubeconfig) as former,
             ):
                 return await evaluate_in(former, partial(find_former_nodes, backup))
@@ -117,9 +120,10 @@ async def _read_former_nodes(backup: Backup, context: str, kubeconfig: str | Non
 
 
 def find_saved_kubeconfig(backup: Backup) -> str | None:
-    """The kubeconfig of the backup's cluster, if the preset gave it one of its own and this machine has that file.
+    """Return the kubeconfig path that the preset sets for the backup's cluster, if that file exists on this machine.
 
-    The context alone does not name such a cluster: every kubeconfig of k3s calls its context ``default``.
+    The context name alone may not identify the cluster. For example, every k3s kubeconfig calls its context
+    ``default``.
     """
     with contextlib.suppress(BevelError, OSError):
         for cluster in read_deployed_network(backup).clusters:
@@ -130,7 +134,10 @@ def find_saved_kubeconfig(backup: Backup) -> str | None:
 
 
 def _mark_restored(obj: KubeObject, backup: Backup) -> Object:
-    """An object as it is created. Records of the network are marked, because other clusters may have newer ones."""
+    """Return the manifest to create.
+
+    Network records are annotated as restored, because other clusters may have newer ones.
+    """
     if obj.namespace != HOME:
         return obj.json
     return {**obj, "metadata": {**obj.meta, "annotations": {**obj.annotations, RESTORED: backup.taken}}}

@@ -1,4 +1,4 @@
-"""Create and fill the volumes of a backup that a cluster lacks, before the network is deployed again."""
+"""Recreate missing volumes from a backup, before the network is redeployed."""
 
 from __future__ import annotations
 
@@ -37,7 +37,9 @@ from bevel_tui.tasks import gather_all
 
 @dataclass(frozen=True, slots=True)
 class _VolumeRestore:
-    """The target cluster, and a backup with the folder of its files and the private keys that decrypt them."""
+    """The inputs of a volume restore: the target cluster, the backup, its directory and the keys that decrypt its
+    files.
+    """
 
     access: ConnectedCluster
     network: Network
@@ -50,8 +52,10 @@ class _VolumeRestore:
 async def check(
     backup: Backup, context: str, folder: Path, kubeconfig: str | None = None, storage_class: str | None = None
 ) -> None:
-    """Check that `restore` has all files and can create the volumes. Changes nothing, and is called before any object is
-    created. Raises BevelError."""
+    """Check that all of the backup's files are present and that the volumes can be created. Raises BevelError if not.
+
+    This changes nothing, and is called before any object is restored.
+    """
     await asyncio.to_thread(_verify_files, backup, folder)
     network = read_deployed_network(backup)
     Secrets.resolve(list_pull_secrets(network, backup.organization))
@@ -69,11 +73,11 @@ async def restore(
     storage_class: str | None = None,
     tell: Callable[[str], None] = lambda text: None,
 ) -> int:
-    """Create the missing volumes of a backup from the files in `folder` or from snapshots, and return their number.
-    `storage_class` is the cluster's StorageClass for them.
+    """Restore the backup's missing volumes from the files in `folder` or from snapshots, and return how many were
+    restored.
 
-    Existing volumes stay as they are, except those that an interrupted restore has not filled completely. Raises
-    BevelError.
+    `storage_class` is the existing StorageClass to use. Existing volumes are left unchanged, unless an interrupted
+    restore left them incomplete. Raises BevelError.
     """
     await asyncio.to_thread(_verify_files, backup, folder)
     network = read_deployed_network(backup)
@@ -87,7 +91,7 @@ async def restore(
 
 
 async def execute(proposal: RestoredVolumes, run: _VolumeRestore) -> None:
-    """Create and fill the missing volumes. The caller holds the Lease. Raises BevelError and ApiError."""
+    """Create and fill the missing volumes. The caller must hold the Lease. Raises BevelError or ApiError."""
     client = run.access.client
     for note in proposal.notes:
         run.tell(note)
@@ -96,44 +100,44 @@ async def execute(proposal: RestoredVolumes, run: _VolumeRestore) -> None:
     for temporary_class in proposal.temporary_classes:
         await create_missing(client, temporary_class)
     await _restore_volumes(run, proposal.missing)
-    for temporary_class in proposal.temporary_classes:  # after an error, they stay for the next restore
-        with contextlib.suppress(ApiError):  # the deployment then uses the class as it is
+    for temporary_class in proposal.temporary_classes:  # skipped after an error, so the next restore can reuse them
+        with contextlib.suppress(ApiError):  # if the class remains, the deployment uses it as is
             await client.delete(KubeObject(temporary_class).ref)
 
 
 async def _restore_volumes(run: _VolumeRestore, missing: Sequence[SavedVolume]) -> None:
     for namespace in {volume.namespace for volume in missing}:
         await delete_leftover_pods(run.access, namespace, run.network.name)
-    # create all claims first, because they show a deployment that volumes are not filled yet
+    # create all claims first, so that a deployment can see that the volumes are not filled yet
     for volume in missing:
         await create_missing(run.access.client, _build_claim(volume))
-    available, lost = await _import_snapshots(run, missing)
-    places = asyncio.Semaphore(CONCURRENT_PODS)
+    available, errors = await _import_snapshots(run, missing)
+    pod_slots = asyncio.Semaphore(CONCURRENT_PODS)
 
     async def fill_release(release: str) -> None:
-        async with places:
+        async with pod_slots:
             await _fill_volumes(run, [volume for volume in available if volume.release == release])
 
     await gather_all(fill_release(release) for release in dict.fromkeys(volume.release for volume in available))
-    if lost:  # only now, so that the other volumes are complete
-        raise lost[0]
+    if errors:  # raise last, so that the other volumes are restored first
+        raise errors[0]
 
 
 async def _import_snapshots(
     run: _VolumeRestore, volumes: Sequence[SavedVolume]
 ) -> tuple[list[SavedVolume], list[BevelError]]:
-    """Return the volumes whose content is available, and the errors of the others."""
+    """Import the snapshots. Return the volumes whose data is available, and an error for each failed import."""
     available = [volume for volume in volumes if not volume.snapshot]
-    lost = []
+    errors = []
     for volume in volumes:
         if volume.snapshot:
-            run.tell(f"{volume.name}: waiting for its snapshot")
+            run.tell(f"{volume.name}: waiting for the snapshot")
             try:
                 await import_snapshot(run.access, volume.namespace, volume.snapshot, network_labels(run.network.name))
                 available.append(volume)
             except BevelError as error:
-                lost.append(error)
-    return available, lost
+                errors.append(error)
+    return available, errors
 
 
 def _build_claim(volume: SavedVolume) -> Object:
@@ -142,14 +146,17 @@ def _build_claim(volume: SavedVolume) -> Object:
 
 
 async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> None:
-    """Fill the volumes of one release. The pod that mounts them also lets the driver create those from snapshots."""
+    """Fill the volumes of one release.
+
+    Mounting them in a pod also makes the driver provision the volumes that come from snapshots.
+    """
     namespace = volumes[0].namespace
     claims = [volume.name for volume in volumes]
     completion = {"metadata": {"labels": {UNFINISHED: None}, "annotations": {RESTORED: run.backup.taken}}}
     async with run_volume_pod(run.access, run.network, namespace, claims, {}) as pod:
         for volume in volumes:
             if not volume.snapshot:
-                run.tell(f"{volume.name}: filling it")
+                run.tell(f"{volume.name}: restoring data")
                 async with pod.fill(volume.name, volume.size) as stream:
                     await decrypt(run.folder / volume.file, run.keys, stream.write)
                     await stream.read()
@@ -158,7 +165,10 @@ async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> 
 
 
 def _verify_files(backup: Backup, folder: Path) -> None:
-    """Check that each file exists and belongs to this backup. Raises BevelError that names all others."""
+    """Check that every volume file exists and belongs to this backup.
+
+    Raises BevelError listing the files that do not.
+    """
     wrong = []
     for volume in (volume for volume in backup.volumes if not volume.snapshot):
         path = folder / volume.file
@@ -172,5 +182,5 @@ def _verify_files(backup: Backup, folder: Path) -> None:
             Code.USAGE,
             f"{wrong[0]}. Nothing was changed.",
             details=tuple(wrong[1:]),
-            remedy="Keep all of the backup's files in the same folder. If they are lost, restore only the keys: --without-volumes",
+            remedy="Keep all of the backup's files in one directory. If they are lost, restore only the keys with --without-volumes.",
         )

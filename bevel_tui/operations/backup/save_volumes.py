@@ -1,4 +1,4 @@
-"""Save the volumes of organizations' nodes as encrypted copies of their files, or as VolumeSnapshots."""
+"""Back up the volumes of ledger nodes, either as encrypted archives or as VolumeSnapshots."""
 
 from __future__ import annotations
 
@@ -48,21 +48,19 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import SecretStep
 from bevel_tui.tasks import gather_all
 
-#: callback for progress messages, a sentence each
+#: a callback that receives progress messages
 ReportProgress = Callable[[str], None]
-#: by whether the node is stopped already, and whether it gets snapshots
+#: progress messages, keyed by (node is already stopped, snapshots are used)
 _PROGRESS = {
-    (False, False): "{name}: stopping it to copy its volumes",
-    (False, True): "{name}: stopping it to take snapshots of its volumes",
-    (True, False): "{name}: copying its volumes; it stays stopped",
-    (True, True): "{name}: taking snapshots of its volumes; it stays stopped",
+    (False, False): "{name}: stopping the node to copy its volumes",
+    (False, True): "{name}: stopping the node to snapshot its volumes",
+    (True, False): "{name}: copying volumes; the node stays stopped",
+    (True, True): "{name}: taking volume snapshots; the node stays stopped",
 }
 
 
 @dataclass(frozen=True, slots=True)
 class _SaveSettings:
-    """The settings for saving volumes."""
-
     network: Network
     recipients: Sequence[str]
     folder: Path
@@ -78,19 +76,22 @@ class _SaveSettings:
 
 @dataclass(slots=True)
 class _SavedVolumes:
-    """The volumes that were saved for the backup of one organization. After an error there are none."""
+    """The volumes saved so far for one organization's backup. They are discarded if an error occurs."""
 
     backup: Backup
     cluster: str
     namespace: str
     volumes: list[SavedVolume] = field(default_factory=list)
     error: BevelError | None = None
-    #: names the requested volumes that cannot be saved; the others are kept
+    #: an error that lists the requested volumes that cannot be saved; the other volumes are kept
     incomplete: BevelError | None = None
 
     @contextmanager
     def record_error(self) -> Iterator[None]:
-        """Keep an error of this organization, so that the others continue. Raises BevelError(usage), which concerns all."""
+        """Record an error for this organization instead of raising it, so that other organizations can continue.
+
+        BevelError(usage) is still raised, because it affects all organizations.
+        """
         try:
             yield
         except ApiError as error:
@@ -105,7 +106,7 @@ class _SavedVolumes:
         return [volume.snapshot["name"] for volume in self.volumes if volume.snapshot]
 
     async def wait_for_snapshots(self, access: ConnectedCluster, tell: ReportProgress) -> None:
-        """Wait until the snapshots among the volumes are stored, and give the volumes their handles."""
+        """Wait until the provider has stored the snapshots, then add their handles to the volumes."""
         names = self.snapshot_names
         if names:
             tell(f"waiting for the provider to store the snapshots ({len(names)})")
@@ -134,14 +135,15 @@ async def save(
     tell: ReportProgress = lambda text: None,
     on_failure: Callable[[str, BevelError], None] | None = None,
 ) -> tuple[Backup, ...]:
-    """Save the volumes of the backups' organizations, or only those of `releases` if any are named, and return
-    the backups with them.
+    """Save the volumes of each backup's organization, and return the backups with the volumes added.
 
-    Each running node is stopped for its copy when `network.stop_rule` permits it, and stopped nodes stay stopped.
-    Files in `folder` are named ``.NAME.part`` until `publish`.
-    `on_failure` gets the errors of single organizations; other errors are raised (BevelError). After any error, the files
-    of the affected organizations are deleted and the nodes are started again. If only some claims are missing,
-    `on_failure` gets that error, and the other volumes are kept.
+    If `releases` is given, only those releases are saved. Each running node is stopped for its copy once
+    `network.stop_rule` allows it, and nodes that were already stopped stay stopped. The files in `folder` are named
+    ``.NAME.part`` until `publish` is called.
+
+    Errors that affect a single organization are passed to `on_failure`; other errors are raised as BevelError. After
+    any error, the affected organizations' files are deleted and their nodes are restarted. If only some claims are
+    missing, the error is passed to `on_failure` and the other volumes are kept.
     """
     async with open_reachable_clusters(network, kubeconfig) as (clusters, unreachable):
         results = {}
@@ -169,7 +171,7 @@ async def save(
 
 
 def _require_complete(proposal: VolumeProposal) -> None:
-    """Raise the first organization's error, so that no node stops for volumes that would be discarded."""
+    """Raise the first error of any organization, to avoid stopping nodes for a backup that would be discarded."""
     for volumes in proposal.organizations.values():
         error = volumes.failure or volumes.incomplete
         if error:
@@ -195,12 +197,12 @@ async def _finish_organizations(
 
 
 async def execute(settings: _SaveSettings, proposal: VolumeProposal, results: Mapping[str, _SavedVolumes]) -> None:
-    """Save the volumes of each node in its turn, and fill `results`, which are by organization."""
+    """Save each node's volumes in turn, and record the outcome in `results`, which is keyed by organization."""
     async with AsyncExitStack() as cleanup:
         for name, volumes in proposal.organizations.items():
             with results[name].record_error():
                 await _prepare_organization(settings, volumes, results[name], cleanup)
-        await _start_left_nodes(settings, [node for node in proposal.nodes if node.is_left_stopped])
+        await _restart_stopped_nodes(settings, [node for node in proposal.nodes if node.is_left_stopped])
         await _save_nodes(settings, proposal, results)
 
 
@@ -211,19 +213,19 @@ async def _prepare_organization(
         raise volumes.failure
     result.incomplete = volumes.incomplete
     for claim in volumes.unused_claims:
-        settings.tell(f"PersistentVolumeClaim {result.namespace}/{claim} belongs to no node, so it is not saved.")
+        settings.tell(f"PersistentVolumeClaim {result.namespace}/{claim} is not used by any node, so it is skipped.")
     await delete_leftover_pods(settings.clusters[result.cluster], result.namespace, settings.network.name)
     for step in volumes.pull_secrets:
         try:
             await cleanup.enter_async_context(_create_temporary_pull_secret(settings, step))
         except BevelError as error:  # the image may be public
-            settings.tell(f"{error.message} The copying pod in {result.namespace} runs without the registry login.")
+            settings.tell(f"{error.message} The copy pod in {result.namespace} will run without registry credentials.")
 
 
 @asynccontextmanager
 async def _create_temporary_pull_secret(settings: _SaveSettings, step: SecretStep) -> AsyncIterator[None]:
     client = settings.clusters[step.cluster].client
-    # the preset's references have its content, so deleting it again loses nothing
+    # the Secret can be rebuilt from the preset's references, so deleting it loses nothing
     permit = loss_gate.issue_permit([Effect(action="delete-data", steps=(step.id,))])
     secret = build_pull_secret(settings.network, step)
     is_created = await create_missing(client, secret)
@@ -238,24 +240,24 @@ async def _create_temporary_pull_secret(settings: _SaveSettings, step: SecretSte
 async def _save_nodes(settings: _SaveSettings, proposal: VolumeProposal, results: Mapping[str, _SavedVolumes]) -> None:
     copies = {copy.node.id: copy for volumes in proposal.organizations.values() for copy in volumes.copies}
     stops = NodeStops(settings.network, proposal.steps, settings.clusters)
-    places = asyncio.Semaphore(CONCURRENT_PODS)
+    pod_slots = asyncio.Semaphore(CONCURRENT_PODS)
 
     async def save_lane(lane: Sequence[VolumeNode]) -> None:
         for node in lane:
             result = results[node.organization]
-            async with places:
+            async with pod_slots:
                 if result.error is None:
                     with result.record_error():
                         await _save_node(settings, copies[node.id], proposal.nodes, stops, result)
 
     nodes = [copy.node for copy in copies.values()]
-    stopped_lanes = [[node] for node in nodes if node.is_stopped]  # they need no turn
+    stopped_lanes = [[node] for node in nodes if node.is_stopped]  # stopped nodes do not have to wait for their turn
     for lanes in (stopped_lanes, *await plan_rounds([node for node in nodes if not node.is_stopped], stops)):
         await gather_all(map(save_lane, lanes))
 
 
-async def _start_left_nodes(settings: _SaveSettings, nodes: Sequence[VolumeNode]) -> None:
-    for node in nodes:  # all at once, because they may need each other for a quorum
+async def _restart_stopped_nodes(settings: _SaveSettings, nodes: Sequence[VolumeNode]) -> None:
+    for node in nodes:  # start them all before waiting, because they may need each other for a quorum
         await start_node(settings.find_pods(node))
     for node in nodes:
         await wait_until_working(settings.find_pods(node))
@@ -265,9 +267,11 @@ async def _start_left_nodes(settings: _SaveSettings, nodes: Sequence[VolumeNode]
 async def plan_rounds(
     nodes: Sequence[VolumeNode], stops: NodeStops
 ) -> tuple[list[list[VolumeNode]], list[list[VolumeNode]]]:
-    """Two rounds of lanes. Peers are in the first one, so that the copies of the voters contain every block that they have.
+    """Schedule the nodes in two rounds. Each round is a list of lanes that run in parallel, one node at a time per
+    lane.
 
-    Nodes on which no service depends, such as a CA, have a lane for each organization.
+    Peers go in the first round, so that the voters' copies contain every block that the peers have. Nodes that no
+    service depends on, such as a CA, get one lane per organization.
     """
     by_ledger_node = {ledger_node: node for node in nodes if (ledger_node := stops.find_node(node.id))}
     ledger_lanes, _ = await stops.plan_lanes(list(by_ledger_node))
@@ -281,12 +285,14 @@ async def plan_rounds(
 
 
 def publish(folder: Path, volumes: Iterable[SavedVolume]) -> None:
-    """Rename the complete files of `save` to their final names. Existing files are not replaced. Raises
-    BevelError(usage)."""
+    """Rename the files written by `save` to their final names, without overwriting existing files.
+
+    Raises BevelError(usage).
+    """
     for name in (volume.file for volume in volumes if volume.file):
         try:
             if not rename_new(_partial_path(folder, name), folder / name):
-                raise unwritable_error(folder / name, "It exists already")
+                raise unwritable_error(folder / name, "the file already exists")
         except OSError as error:
             raise unwritable_error(folder / name, error.strerror) from None
 
@@ -296,12 +302,15 @@ def _partial_path(folder: Path, name: str) -> Path:
 
 
 async def _save_node(
-    settings: _SaveSettings, copy: NodeCopy, everywhere: Sequence[VolumeNode], stops: NodeStops, result: _SavedVolumes
+    settings: _SaveSettings, copy: NodeCopy, all_nodes: Sequence[VolumeNode], stops: NodeStops, result: _SavedVolumes
 ) -> None:
-    """Add the volumes of one node to `result`. Snapshots are taken, but may not be stored yet."""
+    """Save one node's volumes and add them to `result`.
+
+    On return, snapshots have been taken but may not be stored yet.
+    """
     node = copy.node
-    is_ambiguous = sum(other_node.release == node.release for other_node in everywhere) > 1
-    name = f"{node.release} of {node.organization}" if is_ambiguous else node.release
+    is_ambiguous = sum(other_node.release == node.release for other_node in all_nodes) > 1
+    name = f"{node.organization}/{node.release}" if is_ambiguous else node.release
     ledger_node = stops.find_node(node.id)
     if ledger_node and not node.is_stopped:
         async for report in stops.wait_for_turn(ledger_node, settings.stop_signal.check):
@@ -314,13 +323,13 @@ async def _save_node(
     except StartedByOthers as pod:
         raise BevelError(
             Code.STEP_FAILED,
-            f"Another program started pod {pod} in cluster {node.cluster} while the volumes of {node.release} were being "
+            f"Something else started pod {pod} in cluster {node.cluster} while the volumes of {node.release} were being "
             "saved. The volumes were not saved, because their content may have changed in the meantime.",
             remedy=advise_pause(node, settings.clusters[node.cluster].context),
         ) from None
     if not node.is_stopped:
         stops.note_return(node.id)
-        settings.tell(f"{name}: it runs again")
+        settings.tell(f"{name}: running again")
 
 
 async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
@@ -331,7 +340,7 @@ async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedV
             name = f"{file_stem(result.backup)}.{claim}.tar.gz.age"
             async with pod.archive(claim) as stream:
                 written = await encrypt(stream.read, _partial_path(settings.folder, name), settings.recipients)
-                # the end of the stream can still raise an error, and the file must be deleted then
+                # record the file now, so that it is deleted if closing the stream raises an error
                 result.volumes.append(replace(volume, file=name, size=written.size, digest=written.digest))
 
 

@@ -1,4 +1,4 @@
-"""Read the keys of this operator's organizations. Nothing is changed, so no Lease is needed."""
+"""Back up the keys of the organizations that this operator manages. This is read-only, so it does not need a Lease."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ async def take_backups(
     vault: str | None = None,
     on_failure: Callable[[str, BevelError], None] | None = None,
 ) -> tuple[Backup, ...]:
-    """See `api.take_backup`."""
+    """Return a backup of each managed organization. See `api.take_backup` for details."""
     saved: list[Backup] = []
     failures: dict[str, BevelError] = {}
     async with open_reachable_clusters(network, kubeconfig) as (clusters, unreachable):

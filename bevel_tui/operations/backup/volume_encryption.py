@@ -1,7 +1,8 @@
-"""Encrypt archives of volumes into files, and decrypt them. Both work in pieces, so that memory use stays small for
-volumes of any size.
+"""Encrypt volume archives to files, and decrypt them. Data is streamed in chunks, so memory use stays low for any
+volume size.
 
-The library for age reads and writes in a separate thread, but a container's streams belong to the event loop.
+pyrage reads and writes in a separate thread, while a container's streams run on the event loop, so this module bridges
+the two.
 """
 
 from __future__ import annotations
@@ -20,28 +21,28 @@ from bevel_tui.records.errors import BevelError, Code
 
 T = TypeVar("T")
 
-#: size in bytes of the pieces that are passed to the event loop
-_PIECE = 256 * 1024
+#: size in bytes of the chunks exchanged with the event loop
+_CHUNK_BYTES = 256 * 1024
 
 
 @dataclass(frozen=True, slots=True)
 class EncryptedFile:
-    """The result of `encrypt`. `size` is the archive's size in bytes, `digest` the SHA-256 of the encrypted file."""
+    """The result of `encrypt`: the unencrypted `size` in bytes, and the SHA-256 `digest` of the encrypted file."""
 
     size: int
     digest: str
 
 
 async def encrypt(read: Callable[[], Awaitable[bytes]], path: Path, recipients: Iterable[str]) -> EncryptedFile:
-    """Write the output of `read` to a file, encrypted to public keys, until `read` returns no more data. Only the
-    file's owner can read it.
+    """Call `read` until it returns no more data, and write the data to a file encrypted to `recipients`.
 
-    Raises BevelError(usage) if the file cannot be written, and the errors of `read`. The file is deleted then.
+    The file is readable only by its owner, and is deleted on any error. Raises BevelError(usage) if the file cannot be
+    written. Errors from `read` are propagated.
     """
     import pyrage
 
     keys = parse_recipients(recipients)
-    source = _InputFile(_Loop(), read)
+    source = _InputFile(_LoopBridge(), read)
     try:
         await asyncio.to_thread(path.parent.mkdir, parents=True, exist_ok=True)
         with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
@@ -53,34 +54,41 @@ async def encrypt(read: Callable[[], Awaitable[bytes]], path: Path, recipients: 
         await asyncio.to_thread(path.unlink, missing_ok=True)
         if isinstance(error, OSError | pyrage.EncryptError):
             message = f"{path} cannot be written: {getattr(error, 'strerror', None) or error}."
-            raise BevelError(Code.USAGE, message, remedy="Choose a folder with more free space.") from None
+            raise BevelError(Code.USAGE, message, remedy="Choose a directory with more free space.") from None
         raise
 
 
 async def decrypt(path: Path, keys: Sequence[bytes], write: Callable[[bytes], Awaitable[None]]) -> None:
-    """Decrypt a file and pass its content to `write`. Raises BevelError(usage) for a wrong key or a damaged file, and
-    the errors of `write`."""
+    """Decrypt a file and pass its contents to `write`.
+
+    Raises BevelError(usage) if the key is wrong or the file is damaged. Errors from `write` are propagated.
+    """
     import pyrage
 
-    loop = _Loop()
-    opened = [key for text in keys for key in private_keys(text)]
+    loop = _LoopBridge()
+    identities = [key for text in keys for key in private_keys(text)]
     target = _OutputFile(loop, write)
     try:
         with path.open("rb") as file:
-            await _in_thread(loop, pyrage.decrypt_io, file, target, opened)
-        await target.rest()
+            await _in_thread(loop, pyrage.decrypt_io, file, target, identities)
+        await target.drain()
     except (OSError, pyrage.DecryptError) as error:
-        raise BevelError(Code.USAGE, f"{path} cannot be decrypted: {error}.", remedy="Name another backup.") from None
+        raise BevelError(
+            Code.USAGE, f"{path} cannot be decrypted: {error}.", remedy="Use a different backup."
+        ) from None
 
 
 def compute_digest(path: Path) -> str:
-    """The SHA-256 of a file. Raises OSError."""
+    """Return the SHA-256 digest of a file. Raises OSError."""
     with path.open("rb") as file:
         return hashlib.file_digest(file, "sha256").hexdigest()
 
 
-class _Loop:
-    """Runs coroutines on the event loop for a thread. It keeps their exceptions, because the library replaces them."""
+class _LoopBridge:
+    """Lets a worker thread run coroutines on the event loop.
+
+    Saves their exceptions, because pyrage replaces them with its own.
+    """
 
     def __init__(self) -> None:
         self._loop = asyncio.get_running_loop()
@@ -100,13 +108,13 @@ class _Loop:
         return result
 
     def stop(self) -> None:
-        """Cancel the current coroutine, so that the thread ends."""
+        """Cancel the current coroutine so that the worker thread exits."""
         self._stopped = True
         if self._waiting is not None:
             self._waiting.cancel()
 
 
-async def _in_thread(loop: _Loop, work: Callable[..., None], *arguments: object) -> None:
+async def _in_thread(loop: _LoopBridge, work: Callable[..., None], *arguments: object) -> None:
     thread = asyncio.ensure_future(asyncio.to_thread(work, *arguments))
     try:
         await asyncio.shield(thread)
@@ -121,33 +129,33 @@ async def _in_thread(loop: _Loop, work: Callable[..., None], *arguments: object)
 
 
 class _InputFile:
-    """The input file object for the library."""
+    """A blocking file-like object that lets pyrage read from an async source."""
 
-    def __init__(self, loop: _Loop, read: Callable[[], Awaitable[bytes]]) -> None:
+    def __init__(self, loop: _LoopBridge, read: Callable[[], Awaitable[bytes]]) -> None:
         self.loop = loop
         self.size = 0
         self._read = read
-        self._left = memoryview(b"")
+        self._unread = memoryview(b"")
 
     def read(self, size: int = -1) -> bytes:
-        if not self._left:
-            self._left = memoryview(self.loop.wait(self._read_piece()))
-        piece = bytes(self._left if size < 0 else self._left[:size])
-        self._left = self._left[len(piece) :]
-        self.size += len(piece)
-        return piece
+        if not self._unread:
+            self._unread = memoryview(self.loop.wait(self._read_chunk()))
+        chunk = bytes(self._unread if size < 0 else self._unread[:size])
+        self._unread = self._unread[len(chunk) :]
+        self.size += len(chunk)
+        return chunk
 
-    async def _read_piece(self) -> bytes:
-        pieces = []
+    async def _read_chunk(self) -> bytes:
+        chunks = []
         size = 0
-        while size < _PIECE and (piece := await self._read()):
-            pieces.append(piece)
-            size += len(piece)
-        return b"".join(pieces)
+        while size < _CHUNK_BYTES and (chunk := await self._read()):
+            chunks.append(chunk)
+            size += len(chunk)
+        return b"".join(chunks)
 
 
 class _HashingFile:
-    """An output file that computes its digest."""
+    """A file wrapper that hashes the data written to it."""
 
     def __init__(self, file: BinaryIO) -> None:
         self.digest = hashlib.sha256()
@@ -162,25 +170,25 @@ class _HashingFile:
 
 
 class _OutputFile:
-    """The output file object for the library."""
+    """A blocking file-like object that lets pyrage write to an async destination."""
 
-    def __init__(self, loop: _Loop, write: Callable[[bytes], Awaitable[None]]) -> None:
+    def __init__(self, loop: _LoopBridge, write: Callable[[bytes], Awaitable[None]]) -> None:
         self._loop = loop
         self._write = write
-        self._gathered = bytearray()
+        self._buffer = bytearray()
 
     def write(self, data: bytes) -> int:
-        self._gathered += data
-        if len(self._gathered) >= _PIECE:
-            self._loop.wait(self.rest())
+        self._buffer += data
+        if len(self._buffer) >= _CHUNK_BYTES:
+            self._loop.wait(self.drain())
         return len(data)
 
     def flush(self) -> None:
-        """Do nothing. `rest` writes the remaining data."""
+        """Do nothing. Buffered data is written by `drain`."""
 
-    async def rest(self) -> None:
+    async def drain(self) -> None:
         """Write the buffered data."""
-        data = bytes(self._gathered)
-        self._gathered = bytearray()
+        data = bytes(self._buffer)
+        self._buffer = bytearray()
         if data:
             await self._write(data)

@@ -1,6 +1,6 @@
-"""A pod that mounts the volumes of a stopped node, and reads or fills them as archives.
+"""Run a pod that mounts a stopped node's volumes, to archive them or fill them from an archive.
 
-The content only passes through the streams of `kubectl exec`, never through a log, another pod or a disk.
+The data only travels over the `kubectl exec` streams, never through a log, another pod or a disk.
 """
 
 from __future__ import annotations
@@ -27,16 +27,16 @@ from bevel_tui.records.text.shell import kubectl
 
 ROLE_COPY = "volume-copy"
 CONTAINER = "copy"
-#: pods that read or fill volumes at the same time; all share the connection of this machine
+#: the maximum number of copy pods at a time, because they all share this machine's connection
 CONCURRENT_PODS = 4
-#: timeout in seconds for the pod's start; a cloud provider may have to attach the disk to another machine
+#: timeout in seconds for the pod to start; a cloud provider may have to attach the disk to another machine
 START = 600.0
-#: ends after a minute without a command, so that no pod stays if bevel-tui was killed; a running command is another
-#: process beside this shell
+#: exits after a minute with no running command, so that the pod is not left behind if bevel-tui is killed; any process
+#: other than this shell counts as a command
 _WAIT = 'n=0; while sleep 20; do set -- /proc/[0-9]*; [ "$#" -gt 1 ] && n=0; n=$((n+1)); [ "$n" -le 3 ] || exit 0; done'
-#: works with GNU tools and with busybox, which has no `find -delete`; `head` gets the size, because servers before
-#: Kubernetes 1.30 cannot signal the end of the input
-#: Only root can give the volume's top folder the archive's mode, so other users unpack into a folder of their own
+#: Works with GNU tools and with busybox, which has no `find -delete`. `head` limits the input to the archive's size,
+#: because API servers before Kubernetes 1.30 cannot signal the end of input. Only root can set the mode of the volume's
+#: top directory, so other users unpack into a subdirectory first.
 FILL = (
     'find "$2" -mindepth 1 -maxdepth 1 -exec rm -rf {} + && to="$2" && '
     '{ [ "$(id -u)" = 0 ] || { to="$2/.unpacked" && mkdir "$to"; }; } && '
@@ -47,19 +47,19 @@ FILL = (
 
 @dataclass(frozen=True, slots=True)
 class VolumePod:
-    """A running pod with mounted volumes, identified by the names of their claims."""
+    """A running pod with mounted volumes. Its methods identify a volume by the name of its claim."""
 
     access: ConnectedCluster
     namespace: str
     name: str
 
     def archive(self, claim: str) -> AbstractAsyncContextManager[ExecStream]:
-        """Stream a volume as a tar archive, compressed with gzip. Raises ApiError."""
+        """Stream a volume's contents as a gzipped tar archive. Raises ApiError."""
         command = ("tar", "-czf", "-", "-C", _folder_of(claim), ".")
         return self.access.client.exec(self.namespace, self.name, CONTAINER, command)
 
     def fill(self, claim: str, size: int) -> AbstractAsyncContextManager[ExecStream]:
-        """Replace a volume's content with a tar archive of `size` bytes, compressed with gzip. Raises ApiError."""
+        """Replace a volume's contents with a gzipped tar archive of `size` bytes. Raises ApiError."""
         command = ("sh", "-c", FILL, "fill", str(size), _folder_of(claim))
         return self.access.client.exec(self.namespace, self.name, CONTAINER, command, stdin=True)
 
@@ -72,10 +72,10 @@ def _folder_of(claim: str) -> str:
 async def run_volume_pod(
     access: ConnectedCluster, network: Network, namespace: str, claims: Sequence[str], like: Object
 ) -> AsyncIterator[VolumePod]:
-    """Run a pod that mounts these volumes. `like` is the spec of the node's own pods, from which it takes scheduling
-    and the registry's login.
+    """Run a pod that mounts the given claims, and delete it on exit.
 
-    The pod is deleted at the end. Call `delete_leftover_pods` before the first one. Raises BevelError and ApiError.
+    `like` is the node's own pod spec, from which the scheduling settings and pull secrets are copied. Call
+    `delete_leftover_pods` before starting the first pod. Raises BevelError or ApiError.
     """
     job = build_job(name_job(ROLE_COPY), access.name, namespace, network, claims, like)
     with _explain_failure(access, namespace):
@@ -84,9 +84,9 @@ async def run_volume_pod(
 
 
 async def delete_leftover_pods(access: ConnectedCluster, namespace: str, network: str) -> None:
-    """Delete the pods that killed runs have left, because they hold volumes. The caller holds the network's Lease.
+    """Delete copy pods left behind by killed runs, because they keep volumes in use.
 
-    Raises BevelError.
+    The caller must hold the network's Lease. Raises BevelError.
     """
     with _explain_failure(access, namespace):
         await delete_leftover_jobs(access, network, namespace, ROLE_COPY, has_lease=True)
@@ -100,12 +100,15 @@ def _explain_failure(access: ConnectedCluster, namespace: str) -> Iterator[None]
         raise BevelError(
             Code.STEP_FAILED,
             f"The pod that copies the volumes in {namespace} in cluster {access.name} failed: {failure}",
-            remedy=f"See: {kubectl(access.context, namespace)} get pods,events",
+            remedy=f"For details, run: {kubectl(access.context, namespace)} get pods,events",
         ) from None
 
 
 def build_pull_secret(network: Network, step: SecretStep) -> Object:
-    """The Secret with the registry login. Raises BevelError if the preset's references are not set."""
+    """Build the Secret with the registry credentials.
+
+    Raises BevelError if the values that the preset refers to are not set.
+    """
     meta = {"name": step.name, "namespace": step.namespace, "labels": network_labels(network.name)}
     data = Secrets.resolve([step]).data(step)
     return {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": step.secret_type, "data": data}
@@ -114,7 +117,7 @@ def build_pull_secret(network: Network, step: SecretStep) -> Object:
 def build_job(
     name: str, cluster: str, namespace: str, network: Network, claims: Sequence[str], like: Object
 ) -> MutableObject:
-    """The Job whose pod mounts the volumes. `like` is as in `run_volume_pod`."""
+    """Build the Job whose pod mounts the volumes. See `run_volume_pod` for `like`."""
     labels = {**network_labels(network.name), ROLE: ROLE_COPY}
     as_node = not like or PodSpec(like).flag("securityContext", "runAsNonRoot")
     spec = {
@@ -122,7 +125,7 @@ def build_job(
         "automountServiceAccountToken": False,
         "enableServiceLinks": False,
         "terminationGracePeriodSeconds": 0,
-        # root can read files of all users and keep their owners
+        # root can read every user's files and preserve their ownership
         "securityContext": {"runAsUser": 0, "runAsGroup": 0, "seccompProfile": {"type": "RuntimeDefault"}},
         "containers": [
             {
@@ -151,6 +154,6 @@ def build_job(
         },
     }
     placed_job = apply_to_job(network, cluster, job, as_node=as_node and has_restricted_pods(network))
-    # the volumes may exist only where the node runs
+    # the volumes may only be reachable from the machine where the node runs
     placed_job["spec"]["template"]["spec"].update(select_fields(like, *SCHEDULING))
     return placed_job

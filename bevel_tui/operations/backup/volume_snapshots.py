@@ -1,6 +1,6 @@
-"""Save volumes as VolumeSnapshots. The storage provider keeps the content, and the backup contains only its handle.
+"""Save volumes as VolumeSnapshots. The storage provider holds the data, and the backup only contains a handle to it.
 
-The snapshots remain if the cluster or namespace is deleted, because their deletion policy becomes Retain
+The snapshots survive the deletion of the cluster or namespace, because their deletion policy is set to Retain
 [kubernetes-csi/external-snapshotter, VolumeSnapshotContent].
 """
 
@@ -23,20 +23,20 @@ from bevel_tui.records.text.quantities import quantity
 from bevel_tui.records.text.shell import kubectl
 
 _VERSION = f"{SNAPSHOTS}/v1"
-#: timeouts in seconds until a snapshot is taken, until the provider has stored it, and until another cluster knows it
-_CUT = 300.0
-_STORED = 6 * 3600.0
-_KNOWN = 300.0
-#: seconds for which an error may persist; the controller repeats what has failed
+#: timeouts in seconds for taking a snapshot, for the provider to store it, and for importing it into another cluster
+_TAKE_TIMEOUT = 300.0
+_STORE_TIMEOUT = 6 * 3600.0
+_IMPORT_TIMEOUT = 300.0
+#: how many seconds an error may persist, because the controller retries after failures
 _REPEATED = 60.0
 
 
 async def take_snapshots(
     access: ConnectedCluster, namespace: str, wanted: Mapping[str, str], name: str, labels: Mapping[str, str]
 ) -> list[str]:
-    """Create a snapshot of each claim in `wanted`, which maps claims to classes, and wait until they are taken.
+    """Snapshot each claim in `wanted`, which maps claims to VolumeSnapshotClasses, and return the snapshots' names.
 
-    Returns the names of the snapshots. Raises BevelError and ApiError; the snapshots are deleted then.
+    Waits until the snapshots have been taken. On failure, deletes them and raises BevelError or ApiError.
     """
     snapshot_names: list[str] = []
     try:
@@ -47,7 +47,7 @@ async def take_snapshots(
                 _build_object("VolumeSnapshot", meta(snapshot_names[-1], namespace, labels), spec)
             )
         for snapshot_name in snapshot_names:
-            await _wait_for_status(access, namespace, snapshot_name, "creationTime", _CUT, _REPEATED)
+            await _wait_for_status(access, namespace, snapshot_name, "creationTime", _TAKE_TIMEOUT, _REPEATED)
     except BaseException:
         await delete_snapshots(access, namespace, snapshot_names)
         raise
@@ -55,13 +55,14 @@ async def take_snapshots(
 
 
 async def wait_until_stored(access: ConnectedCluster, namespace: str, names: Sequence[str]) -> list[dict[str, str]]:
-    """Wait until snapshots are stored. Then set their deletion policy to Retain, and return the name, driver, handle and
-    size of each.
+    """Wait until the snapshots are stored, and set their deletion policy to Retain.
 
-    An error does not end the wait, because the controller shows an old one until the snapshot is stored. Raises
-    BevelError and ApiError.
+    Returns the name, driver, handle and size of each snapshot. An error in a snapshot's status does not end the wait,
+    because the controller keeps showing old errors until the snapshot is stored. Raises BevelError or ApiError.
     """
-    states = [await _wait_for_status(access, namespace, name, "readyToUse", _STORED, _STORED) for name in names]
+    states = [
+        await _wait_for_status(access, namespace, name, "readyToUse", _STORE_TIMEOUT, _STORE_TIMEOUT) for name in names
+    ]
     snapshots = []
     for name, status in zip(names, states, strict=True):
         ref = ObjectRef(_VERSION, "VolumeSnapshotContent", str(status["boundVolumeSnapshotContentName"]))
@@ -72,8 +73,7 @@ async def wait_until_stored(access: ConnectedCluster, namespace: str, names: Seq
 
 
 async def delete_snapshots(access: ConnectedCluster, namespace: str, names: Iterable[str]) -> None:
-    """Delete snapshots of a backup that has failed, also those that the provider would retain. What cannot be deleted
-    stays."""
+    """Delete the snapshots of a failed backup, even if their deletion policy is Retain. Errors are ignored."""
     for name in names:
         with contextlib.suppress(ApiError, BevelError):
             ref = ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)
@@ -85,10 +85,12 @@ async def delete_snapshots(access: ConnectedCluster, namespace: str, names: Iter
 
 
 async def _wait_for_status(
-    access: ConnectedCluster, namespace: str, name: str, field: str, seconds: float, patience: float
+    access: ConnectedCluster, namespace: str, name: str, field: str, seconds: float, error_timeout: float
 ) -> JsonView:
-    """Wait until a field of a snapshot's status is set, and return the status. An error may persist for `patience`
-    seconds."""
+    """Wait until `field` is set in a snapshot's status, and return the status.
+
+    Raises BevelError after `seconds`, or once an error has persisted for `error_timeout` seconds.
+    """
     loop = asyncio.get_running_loop()
     end = loop.time() + seconds
     error = ""
@@ -103,33 +105,36 @@ async def _wait_for_status(
                 last_error = error
                 error = status.text("error", "message")
                 if bool(error) != bool(last_error):
-                    limit.reschedule(min(end, loop.time() + patience) if error else end)
+                    limit.reschedule(min(end, loop.time() + error_timeout) if error else end)
     except TimeoutError:
         pass
     raise BevelError(
         Code.STEP_FAILED,
         f"VolumeSnapshot {namespace}/{name} in cluster {access.name} "
         + (f"failed: {error}" if error else "was not ready in time"),
-        remedy=f"See: {kubectl(access.context, namespace)} describe volumesnapshot {name}",
+        remedy=f"For details, run: {kubectl(access.context, namespace)} describe volumesnapshot {name}",
     )
 
 
 async def import_snapshot(
     access: ConnectedCluster, namespace: str, snapshot: Mapping[str, str], labels: Mapping[str, str]
 ) -> None:
-    """Make a stored snapshot known to a cluster, and wait until volumes can be made from it.
+    """Import a stored snapshot into a cluster, and wait until volumes can be created from it.
 
-    Raises BevelError if the cluster's driver does not find it, and ApiError. The next call begins again.
+    Raises BevelError if the cluster's driver cannot find the snapshot, or ApiError. The call can be retried.
     """
     name = snapshot["name"]
     if not await read_object(access, ObjectRef(_VERSION, "VolumeSnapshot", name, namespace)):
         await _create_snapshot_objects(access, namespace, snapshot, labels)
-    await _wait_for_status(access, namespace, name, "readyToUse", _KNOWN, _REPEATED)
+    await _wait_for_status(access, namespace, name, "readyToUse", _IMPORT_TIMEOUT, _REPEATED)
 
 
 def claim_from(claim: MutableObject, snapshot: Mapping[str, str]) -> MutableObject:
-    """A claim for a volume from a snapshot. It is at least as large as the snapshot, because a driver may have made the
-    volume larger than its claim, and refuses smaller ones [VolumeSnapshotContent, restoreSize]."""
+    """Return a copy of the claim that uses the snapshot as its data source.
+
+    The claim is enlarged to the snapshot's size if necessary, because a driver may have provisioned more than was
+    requested and rejects smaller claims [VolumeSnapshotContent, restoreSize].
+    """
     resources = claim["spec"]["resources"]
     largest = max(resources["requests"]["storage"], snapshot["size"], key=quantity)
     source = {"apiGroup": SNAPSHOTS, "kind": "VolumeSnapshot", "name": snapshot["name"]}
@@ -140,9 +145,10 @@ def claim_from(claim: MutableObject, snapshot: Mapping[str, str]) -> MutableObje
 async def _create_snapshot_objects(
     access: ConnectedCluster, namespace: str, snapshot: Mapping[str, str], labels: Mapping[str, str]
 ) -> None:
-    """Create the objects for a snapshot that the provider has.
+    """Create a VolumeSnapshot and a VolumeSnapshotContent for a snapshot that the provider has stored.
 
-    The content has a new name each time, because one that was restored before stays bound to its former VolumeSnapshot.
+    The content gets a new name each time, because the content from an earlier restore stays bound to its old
+    VolumeSnapshot.
     """
     name = snapshot["name"]
     content = f"{name}-{secrets.token_hex(4)}"

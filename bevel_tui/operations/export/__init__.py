@@ -1,5 +1,5 @@
-"""Exports of a plan for other deployment tools: Flux, Argo CD, helmfile.
+"""Export a plan for another deployment tool: Flux, Argo CD or helmfile.
 
-All modules are pure, except that `files` writes the folder. Steps that a tool cannot do become an ExternalSecret, a
-script or a manual step. The README of the export lists them in order. Exported files never contain secrets.
+Steps that the tool cannot perform become an ExternalSecret, a script or a manual step, and the export's README lists
+them in order. Exported files never contain secrets. Only the `files` module does any I/O.
 """

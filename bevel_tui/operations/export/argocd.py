@@ -1,7 +1,7 @@
-"""A plan for Argo CD: an Application for each release, in sync waves, and a parent Application.
+"""Export a plan for Argo CD, as a parent Application and one Application per release, ordered by sync waves.
 
-Argo CD renders charts itself, so an Application cannot contain secret values. The README lists the releases that need
-some. An Application that needs a manual step first (`holds`) is not synced automatically.
+Argo CD renders the charts itself, so an Application cannot contain secret values; the README lists the releases that
+need them. An Application that has to wait for a manual step (see `find_holds`) is not synced automatically.
 """
 
 from __future__ import annotations
@@ -21,7 +21,10 @@ _SELF_HEALING = {"automated": {"prune": False, "selfHeal": True}}
 
 
 def render_files(export_plan: ExportPlan, target: ExportTarget) -> dict[str, str]:
-    """File contents by path. Argo CD must know the clusters under the names of their contexts."""
+    """Return the contents of the Argo CD files by path.
+
+    Each cluster must be registered in Argo CD under its context name.
+    """
 
     def render_application(name: str, wave: int | None, source: Object, destination: Object, sync: Object) -> str:
         annotations = {} if wave is None else {"annotations": {WAVE: str(wave)}}
@@ -56,12 +59,12 @@ def render_files(export_plan: ExportPlan, target: ExportTarget) -> dict[str, str
 
 
 def name_application(step: ReleaseStep) -> str:
-    """The name of a release's Application: unique over all clusters, with at most 63 characters."""
+    """Return the name of a release's Application, which is unique across clusters and at most 63 characters long."""
     return re.sub(r"[^a-z0-9-]", "-", f"{step.cluster}-{step.namespace}-{step.release}")[:63].strip("-")
 
 
 def _describe_sync(*, is_held: bool) -> Object:
-    """The sync policy of a release. The user starts the sync of one that is held."""
+    """Return a release's sync policy. A held release must be synced manually."""
     return {
         "syncOptions": ["CreateNamespace=true", "ServerSideApply=true", "RespectIgnoreDifferences=true"],
         **({} if is_held else {"automated": {"prune": False, "selfHeal": False}}),

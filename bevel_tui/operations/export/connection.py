@@ -1,7 +1,6 @@
-"""Files with which an application connects to a network. They contain only public material, except for tokens.
+"""Build the files that an application needs to connect to a network. Apart from tokens, they contain only public data.
 
-`find_places` lists the public texts that the files need from the clusters, and `render_files` builds the files. All functions are
-pure.
+`find_places` lists the values to read from the clusters, and `render_files` builds the files from them. Does no I/O.
 """
 
 from __future__ import annotations
@@ -17,14 +16,14 @@ from bevel_tui.platforms.registry import platform
 
 
 def find_places(network: Network, plan: Plan) -> tuple[Place, ...]:
-    """The places of the public texts, such as CA certificates of TLS endpoints."""
+    """Return the locations of the values that the connection files need, such as the CA certificates of TLS endpoints."""
     module = platform(network.platform.type).connection()
     tokens = {(endpoint.cluster, *endpoint.token) for endpoint in plan.endpoints if endpoint.token is not None}
     return tuple(Place(*place, place in tokens) for place in module.wanted(network, plan.endpoints)) if module else ()
 
 
 def render_files(network: Network, plan: Plan, texts: Mapping[Place, str]) -> dict[str, str]:
-    """File contents by file name."""
+    """Return the contents of the connection files by file name."""
     record = platform(network.platform.type)
     module = record.connection()
     contents: dict[str, str] = {}

@@ -1,4 +1,7 @@
-"""Builds an export (files, scripts, private chart copies) and writes it. No other module here writes files."""
+"""Build an export (manifests, scripts and copies of the charts) and write it to disk.
+
+This is the only module in the package that writes files.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ ENGINES = ("flux", "argocd", "helmfile")
 
 
 def render_texts(network: Network, plan: Plan, target: ExportTarget) -> dict[str, str]:
-    """All files except charts, by path."""
+    """Return the contents of all exported files except the charts, by path."""
     export_plan = ExportPlan(network, plan)
     match target.engine:
         case "flux":
@@ -39,7 +42,7 @@ def render_texts(network: Network, plan: Plan, target: ExportTarget) -> dict[str
 
 
 def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> list[str]:
-    """The manual steps before or during the deployment, one sentence each."""
+    """Return a one-line summary of each manual step that is needed before or during the deployment."""
     export_plan = ExportPlan(network, plan)
     sentences = []
     open_values = list(list_open_values(export_plan))
@@ -49,7 +52,7 @@ def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> lis
         sentences.append("--repository is missing: replace the placeholder with your Git repository")
     manual = by_hand(export_plan, target)
     if manual:
-        sentences.append(f"{len(manual)} handoffs are manual: run the scripts in handoffs/")
+        sentences.append(f"{len(manual)} handoffs must be done manually: run the scripts in handoffs/")
     keys = prerequisites.list_keys(export_plan)
     if keys:
         sentences.append(f"{len(keys)} Secrets with node keys are missing: README.md explains how to create them")
@@ -62,14 +65,16 @@ def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> lis
 def write_export(
     folder: Path, files: Mapping[str, str], charts: Mapping[str, Mapping[str, bytes]], *, force: bool = False
 ) -> int:
-    """Write an export and return the number of files. `charts`: chart files by path, for each folder
-    (``charts/...``).
+    """Write an export to `folder`, and return the number of files written.
 
-    Raises BevelError(USAGE) if the folder is not empty, unless `force` is set, and if it cannot be written.
+    `charts` maps each chart directory (``charts/...``) to its files by path. Raises BevelError(USAGE) if the folder
+    cannot be written, or if it is not empty and `force` is not set.
     """
     try:
         if folder.exists() and any(folder.iterdir()) and not force:
-            raise BevelError(Code.USAGE, f"{folder} is not empty", remedy="Choose another folder, or add --force.")
+            raise BevelError(
+                Code.USAGE, f"{folder} is not empty", remedy="Choose a different directory, or add --force."
+            )
         count = len(files)
         for path, text in files.items():
             is_secret = path.endswith((".token", ".key"))
@@ -80,7 +85,7 @@ def write_export(
                 count += 1
     except OSError as exc:
         raise BevelError(
-            Code.USAGE, f"{folder} cannot be written: {exc.strerror}", remedy="Name another folder."
+            Code.USAGE, f"{folder} cannot be written: {exc.strerror}", remedy="Specify a different directory."
         ) from None
     return count
 
@@ -88,7 +93,7 @@ def write_export(
 def _write_file(path: Path, content: bytes, *, executable: bool = False, secret: bool = False) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     if secret:
-        path.unlink(missing_ok=True)  # an existing file would keep its mode, and a link would lead elsewhere
+        path.unlink(missing_ok=True)  # an existing file would keep its mode, and a symlink would be followed
         with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
             file.write(content)
         return
@@ -101,11 +106,12 @@ _INSTALL_HOOK = re.compile(r"""(helm\.sh/hook["']?\s*:\s*["']?)(pre|post)-instal
 
 
 def run_at_upgrades(chart: Mapping[str, bytes]) -> Tree:
-    """Return the chart with install hooks that also run in upgrades.
+    """Return the chart with its install hooks changed to run on upgrades as well.
 
-    Flux retries a failed installation with an upgrade, and so does ``helmfile sync``. Helm runs no install hooks in an
-    upgrade, so a hook that failed once would never create its keys or join its channel [helm-controller:
-    docs/spec/v2/helmreleases.md, "Install strategy"]. Bevel's hooks create only what is missing, so they may run again.
+    Flux and ``helmfile sync`` retry a failed install as an upgrade. Helm does not run install hooks on an upgrade, so a
+    hook that failed once would never create its keys or join its channel [helm-controller:
+    docs/spec/v2/helmreleases.md, "Install strategy"]. Bevel's hooks only create what is missing, so they are safe to
+    rerun.
     """
     changed_templates = {
         path: _INSTALL_HOOK.sub(r"\1\2-install,\2-upgrade", text).encode() for path, text in templates(chart).items()
@@ -117,9 +123,9 @@ _EMPTY_RULES = re.compile(r"^(aggregationRule:\n(?: .*\n)+)rules: \[\]\n", re.MU
 
 
 def omit_aggregated_rules(chart: Mapping[str, bytes]) -> Tree:
-    """Return the chart without the empty `rules` of aggregated ClusterRoles.
+    """Return the chart with the empty `rules` field removed from aggregated ClusterRoles.
 
-    Kubernetes fills that field and then owns it, so every later server-side apply of Helm 4 would end in a conflict
-    [emissary-ingress: templates/rbac.yaml].
+    Kubernetes fills in that field and then owns it, so every later server-side apply by Helm 4 would fail with a
+    conflict [emissary-ingress: templates/rbac.yaml].
     """
     return {**chart, **{path: _EMPTY_RULES.sub(r"\1", text).encode() for path, text in templates(chart).items()}}

@@ -1,8 +1,8 @@
-"""A plan for Flux: for each cluster the namespaces, a GitRepository, and a HelmRelease for each release, with
-dependsOn.
+"""Export a plan for Flux. Each cluster gets its namespaces, a GitRepository, and one HelmRelease per release.
 
-Each cluster's Flux reads its own folder. dependsOn works only within a cluster. A release that needs something from
-another cluster or a manual step is suspended (`holds`) until the user resumes it (README).
+The Flux instance in each cluster reads its own directory. Releases are ordered with dependsOn, which only works within
+a cluster, so a release that depends on another cluster or on a manual step is suspended (see `find_holds`). The README
+explains when to resume it.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from bevel_tui.records.steps import ReleaseStep
 
 #: the namespace of Flux's objects
 NAMESPACE = "flux-system"
-#: equal to bevel-tui's timeout for a release
+#: matches bevel-tui's own timeout for a release
 TIMEOUT = "15m"
-#: Flux's reaction to a failure; needs Flux 2.7 (helm-controller 1.4) or newer
-_AGAIN = {"name": "RetryOnFailure", "retryInterval": "1m"}
+#: the strategy for a failed install or upgrade; requires Flux 2.7 (helm-controller 1.4) or newer
+_RETRY_STRATEGY = {"name": "RetryOnFailure", "retryInterval": "1m"}
 
 
 def render_files(export_plan: ExportPlan, target: ExportTarget) -> dict[str, str]:
-    """File contents by path."""
+    """Return the contents of the Flux files by path."""
     contents: dict[str, str] = {}
     held_releases = find_holds(export_plan, target)
     for cluster in export_plan.clusters():
@@ -53,10 +53,10 @@ def _build_source(export_plan: ExportPlan, target: ExportTarget) -> MutableObjec
 
 
 def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> MutableObject:
-    """The HelmRelease of a release. `held`: suspended until the user resumes it."""
+    """Build the HelmRelease for a release. If `held` is true, it is suspended until the user resumes it."""
     plain, _ = export_values(step)
     # Flux must not wait for objects that become ready only after a later release
-    action = {"strategy": _AGAIN, **({"disableWait": True} if step.later else {})}
+    action = {"strategy": _RETRY_STRATEGY, **({"disableWait": True} if step.later else {})}
     spec: dict[str, object] = {
         "interval": "10m",
         "timeout": TIMEOUT,
@@ -68,7 +68,7 @@ def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> 
                 "sourceRef": {"kind": "GitRepository", "name": export_plan.network.name, "namespace": NAMESPACE},
             }
         },
-        # failed releases are not uninstalled, because hooks of Bevel's charts would delete their keys
+        # do not uninstall a failed release, because the hooks in Bevel's charts would delete its keys
         "install": action,
         "upgrade": action,
         "values": plain,
@@ -83,7 +83,7 @@ def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> 
         secret = prerequisites.VALUES_SECRET.format(step.release)
         spec["valuesFrom"] = [{"kind": "Secret", "name": secret, "valuesKey": prerequisites.VALUES_KEY}]
         for gap in gaps:
-            _leave_out_list(plain, gap)
+            _remove_enclosing_list(plain, gap)
     return {
         "apiVersion": "helm.toolkit.fluxcd.io/v2",
         "kind": "HelmRelease",
@@ -92,9 +92,11 @@ def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> 
     }
 
 
-def _leave_out_list(plain: dict[str, Any], gap: MissingValue) -> None:
-    """Remove the list around a secret from the plain values. They have priority over the values in the Secret, which
-    contains the whole list."""
+def _remove_enclosing_list(plain: dict[str, Any], gap: MissingValue) -> None:
+    """Remove the list that contains a secret from the plain values.
+
+    The Secret holds the complete list, and the plain values would otherwise override it.
+    """
     place: Any = plain
     for part, following in pairwise(gap.path):
         if isinstance(following, int):

@@ -1,6 +1,6 @@
-"""Handoffs between releases for tools without such a function: as scripts, or with External Secrets.
+"""Export handoffs as scripts or External Secrets objects, because other tools cannot copy data between releases.
 
-They copy only the material that the plan allows: single keys, or an object reduced to its allowed keys.
+Only the data that the plan allows is copied: either a single key, or an object reduced to its allowed keys.
 """
 
 from __future__ import annotations
@@ -15,14 +15,15 @@ from bevel_tui.records.text import shell
 
 
 def slug(handoff: HandoffStep) -> str:
-    """A file name for a handoff."""
+    """Return the handoff's ID in a form that is safe to use as a file name."""
     return re.sub(r"[^a-z0-9]+", "-", handoff.id.lower()).strip("-")
 
 
 def render_script(export_plan: ExportPlan, handoff: HandoffStep, chart: str | None) -> str:
-    """A POSIX shell script for one handoff. `chart` is the folder of the chart that reads the file.
+    """Return a POSIX shell script that performs one handoff. `chart` is the directory of the chart that receives the
+    file.
 
-    The user runs it in the folder of the export. It needs kubectl, jq and base64, and stops at the first error.
+    The user runs the script in the export directory. It requires kubectl, jq and base64, and stops at the first error.
     """
     source = handoff.source
     lines = [
@@ -38,12 +39,15 @@ def render_script(export_plan: ExportPlan, handoff: HandoffStep, chart: str | No
 
 
 def outgoing_file(handoff: HandoffStep) -> str:
-    """The file for another operator: the script writes it, and the other operator's script reads it."""
+    """Return the path of the file that the handoff script writes for another operator to import."""
     return f"outgoing/{slug(handoff)}" + ("" if handoff.target_file else ".json")
 
 
 def _render_commands(export_plan: ExportPlan, handoff: HandoffStep, chart: str | None) -> list[str]:
-    """The main lines of the script. Between operators it uses a file, because neither can read the other's cluster."""
+    """Return the body of the handoff script.
+
+    A handoff between operators goes through a file, because neither can read the other's cluster.
+    """
     kubectl = shell.kubectl(export_plan.context(handoff.cluster), handoff.source.namespace)
     into = handoff.target_object
     command = (
@@ -61,19 +65,21 @@ def _render_commands(export_plan: ExportPlan, handoff: HandoffStep, chart: str |
 
 
 def _to_file(command: str, target: str) -> list[str]:
-    """It writes a temporary file first, so that an incomplete file is never installed."""
+    """Return shell commands that save the output of `command` via a temporary file, so that `target` is never
+    incomplete.
+    """
     part = shell.quoted(f"{target}.part")
     folder = shell.quoted(target.rsplit("/", maxsplit=1)[0])
     return [f"mkdir -p {folder}", f"{command} > {part}", f"test -s {part}", f"mv {part} {shell.quoted(target)}"]
 
 
 def _build_key_filter(handoff: HandoffStep) -> str:
-    """A jq filter for the value of the handoff's key, decoded if it is base64."""
+    """Return a jq filter that extracts the value of the handoff's key, decoding base64 where needed."""
     read = f".data[{json.dumps(handoff.key)}] // error({json.dumps('no key ' + str(handoff.key))})"
     decode = handoff.source.kind == "Secret" and not handoff.keep_base64
     value_filter = f"({read})" + (" | @base64d" if decode else "")
     if handoff.member is not None:
-        # as JSON, which the chart reads
+        # the chart expects JSON
         return f"{value_filter} | fromjson | .[{json.dumps(handoff.member)}] | tojson"
     if handoff.keep_fields:
         parts = " | ".join(_keep_field(field) for field in handoff.keep_fields)
@@ -105,13 +111,13 @@ def _select_keys(handoff: HandoffStep) -> str:
 
 
 def _build_log_command(pod: ObjectRef, log: ContainerLog, kubectl: str) -> str:
-    # the plan's expressions are in jq's syntax, which differs from sed's
+    # the plan's regular expressions use jq's syntax, which differs from sed's
     match = f'[inputs | match({json.dumps(f"^(?:{log.pattern})$")}).captures[0].string] | last // error("not said yet")'
     return f"{kubectl} logs {pod.name} -c {log.container} | jq -Rnj {shell.quoted(match)}"
 
 
 def _build_object_command(handoff: HandoffStep, into: ObjectRef, kubectl: str) -> str:
-    """A command that prints the target object as JSON."""
+    """Return a shell command that prints the target object as JSON."""
     source = handoff.source
     object_head = f'{{apiVersion: "v1", kind: "{into.kind}", metadata: {{name: "{into.name}", namespace: "{into.namespace}"}}, data: '
     encode = into.kind == "Secret"
@@ -135,9 +141,10 @@ def _build_object_command(handoff: HandoffStep, into: ObjectRef, kubectl: str) -
 
 
 def build_external_secrets(handoff: HandoffStep, store: str) -> dict[str, MutableObject]:
-    """By cluster: a PushSecret for the source and an ExternalSecret for the target, through a ClusterSecretStore.
+    """Return a PushSecret for the source cluster and an ExternalSecret for the target cluster, keyed by cluster.
 
-    Empty if External Secrets cannot do it: it copies only keys of Secrets, and fills no chart files.
+    Both use the ClusterSecretStore `store`. The result is empty if External Secrets cannot perform the handoff: it can
+    only copy keys between Secrets, and cannot write chart files.
     """
     into = handoff.target_object
     source = handoff.source
@@ -165,7 +172,10 @@ def build_external_secrets(handoff: HandoffStep, store: str) -> dict[str, Mutabl
 
 
 def external_secret(name: str, namespace: str, store: str, keys: dict[str, tuple[str, str]]) -> MutableObject:
-    """An ExternalSecret that creates the Secret `name`. `keys`: data key -> (remote key, property)."""
+    """Build an ExternalSecret that creates the Secret `name`.
+
+    `keys` maps each data key to a (remote key, property) pair.
+    """
     return {
         "apiVersion": "external-secrets.io/v1",
         "kind": "ExternalSecret",

@@ -1,7 +1,7 @@
-"""A plan for helmfile: one file for all clusters, with needs between clusters. Handoffs are hooks that run
-automatically.
+"""Export a plan for helmfile, as one file that covers all clusters and orders the releases with `needs`.
 
-Secret values are templates: helmfile reads them from the environment or from files when it runs.
+Handoffs run automatically as hooks. Secret values are templates, which helmfile fills in from the environment or from
+files at run time.
 """
 
 from __future__ import annotations
@@ -17,14 +17,15 @@ from bevel_tui.operations.export.releases import ExportPlan, export_values, rele
 from bevel_tui.operations.export.yaml_text import dump_document
 from bevel_tui.records.steps import ReleaseStep, SecretValue
 
-#: in seconds; equal to bevel-tui's timeout
+#: in seconds; matches bevel-tui's own timeout
 TIMEOUT = 900
 
 
 def render_files(export_plan: ExportPlan) -> dict[str, str]:
-    """File contents by path: helmfile.yaml, and a values file for each release."""
+    """Return the contents of helmfile.yaml and of each release's values file, by path."""
     body = {
-        # charts/ contains the dependencies; helmfile would search for them at the relative paths in Bevel's charts
+        # the dependencies are already in charts/; without skipDeps, helmfile would look for them at the relative paths
+        # in Bevel's charts
         "helmDefaults": {
             "createNamespace": True,
             "skipDeps": True,
@@ -44,7 +45,10 @@ _HEAD = "# Written by bevel-tui. Run `helmfile sync` here; README.md lists the p
 
 
 def values_path(step: ReleaseStep) -> str:
-    """The path of a release's values. It is a template only if the values contain secrets."""
+    """Return the path of a release's values file.
+
+    The file is a template (.gotmpl) only if the values contain secrets.
+    """
     return f"values/{release_folder(step)}.yaml" + (".gotmpl" if prerequisites.secret_gaps(step) else "")
 
 
@@ -74,7 +78,7 @@ def _list_hooks(export_plan: ExportPlan, step: ReleaseStep) -> Iterator[dict[str
     for handoff in export_plan.waits_for(step):
         if handoff.crossing is None:
             yield {"events": ["presync"], "showlogs": True, "command": "sh", "args": [f"./handoffs/{slug(handoff)}.sh"]}
-    # the other operator's file must exist, because Helm would install the chart without it
+    # check for the other operator's file, because Helm would otherwise install the chart without it
     for handoff in export_plan.files_for(step):
         if handoff.crossing == "import":
             path = f"charts/{release_folder(step)}/{handoff.target_file}"
@@ -82,7 +86,10 @@ def _list_hooks(export_plan: ExportPlan, step: ReleaseStep) -> Iterator[dict[str
 
 
 def _render_values(step: ReleaseStep) -> str:
-    """The values of a release. Templates insert secrets as JSON, which is valid YAML."""
+    """Return the contents of a release's values file.
+
+    Secrets become templates that insert JSON, which is valid YAML.
+    """
     plain, _ = export_values(step)
     gaps = prerequisites.secret_gaps(step)
     if not gaps:
@@ -93,7 +100,7 @@ def _render_values(step: ReleaseStep) -> str:
         _set_value(plain, gap.path, mark)
         if isinstance(gap.value, SecretValue):
             marks[mark] = _render_secret(gap.value)
-    # helmfile must not interpret double braces that belong to the chart
+    # escape the chart's own double braces, so that helmfile does not interpret them
     text = dump_document(plain).replace("{{", '{{ "{{" }}')
     for mark, template in marks.items():
         text = text.replace(mark, template)

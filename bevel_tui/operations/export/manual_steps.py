@@ -1,8 +1,7 @@
-"""Releases that the tool must not start by itself, because they need a manual step or something that it cannot
-observe.
+"""Find the releases that must be put on hold, because they depend on a manual step or on something the tool cannot see.
 
-The tool keeps the plan's order as far as it can (dependsOn within a cluster, waves over all clusters). All other
-releases are held, and README.md says when to start them.
+The tool follows the plan's order where it can, using dependsOn within a cluster or sync waves across clusters. Releases
+that it cannot order are held, and README.md explains when to resume them.
 """
 
 from __future__ import annotations
@@ -16,7 +15,9 @@ from bevel_tui.records.steps import HandoffStep, KeysStep, ReleaseStep
 
 @dataclass(frozen=True, slots=True)
 class ReleaseHold:
-    """The reasons for holding a release: manual handoffs, keys that the user creates, and releases in other clusters."""
+    """What a held release is waiting for: manual handoffs, keys that the user must create, and releases in other
+    clusters.
+    """
 
     step: ReleaseStep
     handoffs: tuple[HandoffStep, ...]
@@ -25,21 +26,21 @@ class ReleaseHold:
 
 
 def by_hand(export_plan: ExportPlan, target: ExportTarget) -> list[HandoffStep]:
-    """The handoffs that the user does."""
+    """Return the handoffs that the user must perform manually."""
     if target.engine == "helmfile":
         return [h for h in export_plan.handoffs if h.crossing is not None]
     return [h for h in export_plan.handoffs if target.store is None or not build_external_secrets(h, target.store)]
 
 
 def find_holds(export_plan: ExportPlan, target: ExportTarget) -> dict[str, ReleaseHold]:
-    """The held releases by step id, in the plan's order. Empty for helmfile, which runs on one machine."""
+    """Return the held releases by step ID, in plan order. helmfile runs on one machine, so it never needs holds."""
     if target.engine == "helmfile":
         return {}
     manual = {handoff.id for handoff in by_hand(export_plan, target)}
     holds_by_step = {}
     for step in export_plan.releases:
         handoffs = tuple(handoff for handoff in export_plan.waits_for(step) if handoff.id in manual)
-        # dependsOn of Flux works only within a cluster
+        # Flux's dependsOn only works within a cluster
         earlier = export_plan.before(step) if target.engine == "flux" else ()
         other_releases = tuple(release for release in earlier if release.cluster != step.cluster)
         keys = export_plan.keys_for(step)

@@ -1,4 +1,6 @@
-"""Objects that a cluster needs before the first release: namespaces, and Secrets whose values no file may contain."""
+"""Export the objects that a cluster needs before its first release: namespaces, and Secrets whose values must stay out
+of files.
+"""
 
 from __future__ import annotations
 
@@ -24,13 +26,13 @@ from bevel_tui.records.text import shell
 
 #: the Secret with a release's secret values, in the release's namespace
 VALUES_SECRET = "bevel-tui-values-{}"  # noqa: S105 - a name
-#: Its only key. With a key for each value and `targetPath`, Flux would parse the values like `--set`: commas, braces
-#: and backslashes are syntax there, and digits become numbers (fluxcd/pkg, chartutil/values.go).
+#: The only key in that Secret. With one key per value and `targetPath`, Flux would parse the values like `--set` does,
+#: treating commas, braces and backslashes as syntax and digits as numbers (fluxcd/pkg, chartutil/values.go).
 VALUES_KEY = "values.yaml"
 
 
 def build_namespaces(export_plan: ExportPlan, cluster: str) -> list[MutableObject]:
-    """The namespaces of a cluster."""
+    """Return the Namespace manifests for a cluster."""
     return [
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": step.namespace, "labels": dict(step.labels)}}
         for step in export_plan.plan.steps
@@ -39,17 +41,17 @@ def build_namespaces(export_plan: ExportPlan, cluster: str) -> list[MutableObjec
 
 
 def list_secrets(export_plan: ExportPlan, cluster: str) -> list[SecretStep]:
-    """The Secrets that charts need."""
+    """Return the steps for the Secrets that the charts need in a cluster."""
     return [s for s in export_plan.plan.steps if isinstance(s, SecretStep) and s.cluster == cluster and s.managed]
 
 
 def list_keys(export_plan: ExportPlan) -> list[KeysStep]:
-    """The Secrets with node keys, which bevel-tui creates itself in a deployment."""
+    """Return the steps for the Secrets with node keys, which bevel-tui would generate during a deployment."""
     return [step for step in export_plan.plan.steps if is_key_step(step)]
 
 
 def list_passwords(export_plan: ExportPlan, cluster: str | None = None) -> list[PasswordsStep]:
-    """The Secrets with passwords, which bevel-tui generates in a deployment: those of one cluster, or of all."""
+    """Return the steps for the Secrets with generated passwords, for one cluster or for all clusters."""
     steps = [step for step in export_plan.plan.steps if isinstance(step, PasswordsStep) and step.managed]
     return [step for step in steps if cluster in (None, step.cluster)]
 
@@ -59,14 +61,14 @@ def _list_releases_with_secrets(export_plan: ExportPlan, cluster: str) -> list[R
 
 
 def secret_gaps(step: ReleaseStep) -> tuple[MissingValue, ...]:
-    """The secret values of a release."""
+    """Return a release's secret values, which are left out of the exported files."""
     return tuple(gap for gap in export_values(step)[1] if isinstance(gap.value, SecretValue))
 
 
 def secret_part(step: ReleaseStep, write: Callable[[MissingValue], str]) -> str:
-    """The parts of a release's values that contain secrets, as JSON. `write` returns the text for each secret.
+    """Return the parts of a release's values that contain secrets, as JSON. `write` supplies the text for each secret.
 
-    Lists are included completely, because Helm replaces lists and does not merge them.
+    Lists are included in full, because Helm replaces lists instead of merging them.
     """
     return _render_part(step.values, (), write, whole=False)
 
@@ -80,7 +82,7 @@ def _render_part(
         fields = [
             f"{json.dumps(str(key))}: {_render_part(item, (*path, str(key)), write, whole=whole)}"
             for key, item in value.items()
-            if whole or _holds_secret(item)
+            if whole or _contains_secret(item)
         ]
         return f"{{{', '.join(fields)}}}"
     if isinstance(value, list | tuple):
@@ -88,17 +90,19 @@ def _render_part(
     return json.dumps(FILL_IN if isinstance(value, ClusterFact | ObjectValue) else value)
 
 
-def _holds_secret(value: object) -> bool:
+def _contains_secret(value: object) -> bool:
     if isinstance(value, Mapping):
-        return any(map(_holds_secret, value.values()))
+        return any(map(_contains_secret, value.values()))
     if isinstance(value, list | tuple):
-        return any(map(_holds_secret, value))
+        return any(map(_contains_secret, value))
     return isinstance(value, SecretValue)
 
 
 def build_store_objects(export_plan: ExportPlan, cluster: str, store: str | None) -> list[MutableObject]:
-    """The objects with which External Secrets fills a cluster's Secrets and copies its handoffs. Empty without a
-    ClusterSecretStore. Remote keys have the names of the references."""
+    """Return the External Secrets objects that create a cluster's Secrets and perform its handoffs.
+
+    The result is empty if there is no ClusterSecretStore. Remote keys are named after the preset's secret references.
+    """
     if store is None:
         return []
     manifests = [_build_given_secret(step, store) for step in list_secrets(export_plan, cluster)]
@@ -140,17 +144,17 @@ def _build_values_secret(release: ReleaseStep, store: str) -> MutableObject:
 
 
 def keys_remote(step: KeysStep) -> str:
-    """The key in the store with the keys of a node."""
+    """Return the remote key under which the secret store holds a node's keys."""
     return f"{step.namespace}-{step.name}"
 
 
 def key_of(gap: MissingValue) -> str:
-    """The data key for the value of a gap."""
+    """Return the Secret data key that holds a missing value."""
     return gap.dotted.replace("[", ".").replace("]", "")
 
 
 def _remote_key(value: SecretValue) -> tuple[str, str]:
-    """The key in the store for a value: the variable's name, or the last part of the file's path."""
+    """Return the remote key and property for a secret. The key is the name of its environment variable or file."""
     return (value.env or str(value.file).rsplit("/", maxsplit=1)[-1], "value")
 
 
@@ -172,7 +176,10 @@ def _build_login(step: SecretStep) -> dict[str, object]:
 
 
 def list_commands(export_plan: ExportPlan) -> list[str]:
-    """Commands that create the same Secrets. They read values from variables and files, never from arguments."""
+    """Return shell commands that create the required Secrets manually.
+
+    The commands read values from environment variables and files, never from arguments.
+    """
     commands = []
     for cluster in export_plan.clusters():
         kubectl = partial(shell.kubectl, export_plan.context(cluster))
@@ -207,20 +214,23 @@ def _build_command(kubectl: str, step: SecretStep) -> str:
 
 
 def _build_passwords_command(kubectl: str, step: PasswordsStep) -> str:
-    """Generate the passwords that the Secret lacks, as a deployment does. Existing ones stay, so the command can be repeated."""
+    """Return a command that generates the Secret's missing passwords, as a deployment does.
+
+    Existing passwords are kept, so the command is safe to rerun.
+    """
     if step.certificate_for is not None:
         return _build_certificate_command(kubectl, step.name, step.certificate_for)
     assignments = []
     for index, password in enumerate(step.passwords):
         value = "echo p$(openssl rand -hex 16)"
-        witness = password.former_if
-        if witness is not None:
-            lookup = f"{kubectl} get {witness.kind.lower()} {witness.name} --ignore-not-found -o name"
+        legacy_marker = password.former_if
+        if legacy_marker is not None:
+            lookup = f"{kubectl} get {legacy_marker.kind.lower()} {legacy_marker.name} --ignore-not-found -o name"
             value = f'[ -n "$({lookup})" ] && echo {shell.quoted(password.former)} || {value}'
         assignments.append(f"v{index}=$({value})")
     fields = ", ".join(f'"{password.key}": (env.v{index} | @base64)' for index, password in enumerate(step.passwords))
     new_secret = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{step.name}"}}}}'
-    # the resource version of an existing Secret stays, so a replacement fails rather than overwrite another one's change
+    # keep an existing Secret's resource version, so that the replace fails instead of overwriting a concurrent change
     program = f"(.[0] // {new_secret}) | .data = {{{fields}}} + (.data // {{}})"
     read = f"{kubectl} get secret {step.name} --ignore-not-found -o json"
     write = f'{kubectl} "$([ -n "$old" ] && echo replace || echo create)" -f -'
@@ -228,7 +238,10 @@ def _build_passwords_command(kubectl: str, step: PasswordsStep) -> str:
 
 
 def _build_certificate_command(kubectl: str, name: str, host: str) -> str:
-    """Create a Secret with a self-signed certificate unless it exists. The key is never written to a file."""
+    """Return a command that creates a Secret with a self-signed certificate unless it exists.
+
+    The key never touches the disk.
+    """
     extensions = f"-addext {shell.quoted(f'subjectAltName=DNS:{host}')} -addext basicConstraints=critical,CA:FALSE"
     key = "v0=$(openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256)"
     request = (
@@ -241,7 +254,9 @@ def _build_certificate_command(kubectl: str, name: str, host: str) -> str:
 
 
 def _build_secret_command(kubectl: str, name: str, values: Sequence[object], fields: str) -> str:
-    """Create a Secret from JSON on standard input, because all users of the machine can see arguments."""
+    """Return a command that creates a Secret from JSON on stdin, because arguments are visible to all users of the
+    machine.
+    """
     exports = " ".join(f"v{i}={_quote_value(value)}" for i, value in enumerate(values))
     secret_text = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{name}"}}, data: {{{fields}}}}}'
     return f"{exports} jq -n {shell.quoted(secret_text)} | {kubectl} apply -f -"

@@ -1,4 +1,4 @@
-"""The alert rules as files for a Prometheus without its operator, one for each cluster."""
+"""Export the alert rules as one file per cluster, for Prometheus installations that do not use the Prometheus Operator."""
 
 from __future__ import annotations
 
@@ -11,15 +11,17 @@ from bevel_tui.records.steps import ReleaseStep
 
 
 def render_rule_files(export_plan: ExportPlan) -> dict[str, str]:
-    """The files by name. Raises BevelError(USAGE) if the preset has no section `monitoring`.
+    """Return the contents of the rule files by name. Raises BevelError(USAGE) if the preset has no `monitoring`
+    section.
 
-    The files differ, because a rule about a missing node may only be in the Prometheus that reads the node's cluster.
+    Each cluster gets its own file, because an alert for a missing node only works in the Prometheus that scrapes that
+    node's cluster.
     """
     groups: dict[str, dict[str, list[object]]] = {}
     for step in export_plan.releases:
         for group in _list_rule_groups(step):
             rules = groups.setdefault(step.cluster, {}).setdefault(group["name"], [])
-            # all organizations have the rules about the whole ledger
+            # every organization has a copy of the ledger-wide rules, so skip duplicates
             rules += [rule for rule in group["rules"] if rule not in rules]
     if not groups:
         raise BevelError(

@@ -1,4 +1,4 @@
-"""The README of an export: its files, and the manual steps in order."""
+"""Generate an export's README, which describes the files and lists the manual steps in order."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from bevel_tui.records.text.shell import kubectl
 
 TITLES = {"flux": "Flux", "argocd": "Argo CD", "helmfile": "helmfile"}
 
-_NEEDS = {
+_REQUIREMENTS = {
     "flux": "Follow these steps in order.\n",
     "argocd": "Follow these steps in order. Register every cluster in Argo CD under its context name.\n",
     "helmfile": "Follow these steps in order, in this folder. helmfile runs on one machine, whose kubeconfig must contain all the contexts. "
@@ -49,7 +49,7 @@ In this folder, run:
 
 
 def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
-    """The text of README.md."""
+    """Return the text of README.md."""
     network = export_plan.network
     engine = target.engine
     bootstrap = "\n".join(
@@ -63,13 +63,13 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
         f"(releases: {len(export_plan.releases)}, clusters: {len(export_plan.clusters())}). `charts/` contains a copy of each release's chart, with its "
         "dependencies and patches. Files from other releases are added during the deployment. "
         "The exported files contain no secrets.\n",
-        _NEEDS[engine],
+        _REQUIREMENTS[engine],
         *_explain_gateways(export_plan, target),
         *_explain_forwarding(export_plan),
         *_explain_records(export_plan),
         *_explain_gaps(export_plan),
         *_explain_secrets(export_plan, target),
-        f"## {'The rest' if export_plan.gateways else 'Start'}\n",
+        f"## {'Remaining releases' if export_plan.gateways else 'Start'}\n",
         start,
         *_explain_handoffs(export_plan, target),
         *_explain_holds(export_plan, target),
@@ -81,7 +81,7 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
 
 
 def _explain_gateways(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
-    """How to install the gateways before all other releases."""
+    """Return the README section on installing the gateways before all other releases."""
     if not export_plan.gateways:
         return []
     if target.engine == "helmfile":
@@ -90,13 +90,13 @@ def _explain_gateways(export_plan: ExportPlan, target: ExportTarget) -> list[str
         lines = [f"Commit this folder to {target.repository} (branch {target.branch}), then:\n"]
         lines += [
             f"    {kubectl(export_plan.context(cluster) if target.engine == 'flux' else None)} apply -f "
-            + " -f ".join(_files_of_gateway(export_plan, target.engine, cluster))
+            + " -f ".join(_list_gateway_files(export_plan, target.engine, cluster))
             for cluster in dict.fromkeys(step.cluster for step in export_plan.gateways)
         ]
     return ["## Gateways\n", *lines, ""]
 
 
-def _files_of_gateway(export_plan: ExportPlan, engine: str, cluster: str) -> list[str]:
+def _list_gateway_files(export_plan: ExportPlan, engine: str, cluster: str) -> list[str]:
     steps = [step for step in export_plan.gateways if step.cluster == cluster]
     if engine == "argocd":
         return [f"apps/{name}.yaml" for name in (f"{cluster}-groundwork", *map(argocd.name_application, steps))]
@@ -113,7 +113,7 @@ def _explain_forwarding(export_plan: ExportPlan) -> list[str]:
 
 
 def _explain_records(export_plan: ExportPlan) -> list[str]:
-    """The DNS records. They must exist before nodes enrol or connect."""
+    """Return the README section on DNS records, which must exist before nodes enrol or connect."""
     if not any(isinstance(step, DnsStep) for step in export_plan.plan.steps):
         return []
     return [
@@ -130,11 +130,11 @@ def _explain_gaps(export_plan: ExportPlan) -> list[str]:
     if not places_by_gap:
         return []
     return [
-        "## To fill in\n",
+        "## Values to fill in\n",
         "Replace the FILL-IN markers with these values, which are available only from the clusters. "
         "(No storage values are needed if the preset has `clusters[].storage` or a provider that Bevel's charts "
         "support.)\n",
-        *(f"- `{path}` of {', '.join(places)}: `{command}`" for (path, command), places in places_by_gap.items()),
+        *(f"- `{path}` in {', '.join(places)}: `{command}`" for (path, command), places in places_by_gap.items()),
         "",
     ]
 
@@ -147,7 +147,7 @@ def _explain_secrets(export_plan: ExportPlan, target: ExportTarget) -> list[str]
     ]
     keys_steps = prerequisites.list_keys(export_plan)
     if keys_steps:
-        lines += [*_node_keys(export_plan, keys_steps, target.store), ""]
+        lines += [*_explain_node_keys(export_plan, keys_steps, target.store), ""]
     return ["## Secrets\n", *lines, ""] if lines else []
 
 
@@ -186,14 +186,14 @@ def _explain_passwords(export_plan: ExportPlan, store: str | None) -> Iterator[s
             yield f"- `{prerequisites.keys_remote(step)}`: {', '.join(password.key for password in step.passwords)}"
         yield ""
     yield (
-        "These releases use random passwords, and the gateways publish no administration. If bevel-tui 0.2.0 or earlier "
-        "exported the running network, applying them restarts each node and changes its passwords. docs/exposure.md of "
-        "bevel-tui lists the changes.\n"
+        "These releases use random passwords, and the gateways do not expose admin endpoints. If the running network was "
+        "exported by bevel-tui 0.2.0 or earlier, applying them restarts each node and changes its passwords. "
+        "For details, see docs/exposure.md in bevel-tui.\n"
     )
 
 
-def _node_keys(export_plan: ExportPlan, keys_steps: list[KeysStep], store: str | None) -> list[str]:
-    """How to create the node keys that bevel-tui creates in a deployment, with the tool that Bevel's charts use."""
+def _explain_node_keys(export_plan: ExportPlan, keys_steps: list[KeysStep], store: str | None) -> list[str]:
+    """Return instructions for creating node keys manually, using the same tool as Bevel's charts."""
     lines = [
         "Each of these Secrets must contain a node's keys before you install the node's release, because Bevel's "
         "chart creates incomplete keys. Create a set of keys for each Secret, then delete the files. "
@@ -219,11 +219,12 @@ def _explain_handoffs(export_plan: ExportPlan, target: ExportTarget) -> list[str
     if not export_plan.handoffs:
         return []
     engine = target.engine
-    lines, manual = ["## Handoffs\n"], by_hand(export_plan, target)
+    lines = ["## Handoffs\n"]
+    manual = by_hand(export_plan, target)
     if engine == "helmfile":
         lines += ["helmfile copies data between releases automatically, using the scripts in `handoffs/`.\n"]
-    elif carried := [handoff.id for handoff in export_plan.handoffs if handoff not in manual]:
-        lines += [f"External Secrets copies {', '.join(carried)} through `{target.store}`.\n"]
+    elif automatic := [handoff.id for handoff in export_plan.handoffs if handoff not in manual]:
+        lines += [f"External Secrets copies {', '.join(automatic)} through `{target.store}`.\n"]
     if not manual:
         return lines
     if engine == "helmfile":
@@ -233,43 +234,43 @@ def _explain_handoffs(export_plan: ExportPlan, target: ExportTarget) -> list[str
             f"{TITLES[engine]} cannot copy these items. When an item's source is ready, run its script. "
             "If the script writes a chart file, commit and push the file.\n"
         ]
-    return [*lines, *(_by_hand(handoff) for handoff in manual), ""]
+    return [*lines, *(_explain_manual_handoff(handoff) for handoff in manual), ""]
 
 
-_GO_ON = {
-    "flux": "suspended: Flux's dependsOn only works within a cluster, and Flux cannot wait for manual steps. Resume a release with\n"
-    "`flux resume helmrelease RELEASE -n NAMESPACE`, or set `suspend: false` in its file",
-    "argocd": "not synced automatically, and later waves wait for them. Resume a release with `argocd app sync APPLICATION`. For\n"
+_RESUME_INSTRUCTIONS = {
+    "flux": "These releases are suspended, because Flux's dependsOn only works within a cluster and Flux cannot wait for manual steps. Resume a release with\n"
+    "`flux resume helmrelease RELEASE -n NAMESPACE`, or set `suspend: false` in its file.\n",
+    "argocd": "These releases are not synced automatically, and later waves wait for them. Resume a release with `argocd app sync APPLICATION`. For\n"
     "an automated sync, add `automated: {}` to `syncPolicy` in its file in `apps/` and push the change; the parent Application\n"
-    "reverts changes made in the cluster",
+    "reverts changes made in the cluster.\n",
 }
 
 
 def _explain_holds(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
-    """When to start the held releases, in a possible order."""
+    """Return the README section on when to resume each held release, in dependency order."""
     held_releases = find_holds(export_plan, target)
     if not held_releases:
         return []
     rows = []
     for hold in held_releases.values():
         needed = [
-            *(f"`handoffs/{slug(handoff)}.sh` was run" for handoff in hold.handoffs),
+            *(f"`handoffs/{slug(handoff)}.sh` has been run" for handoff in hold.handoffs),
             *(f"Secret `{keys.name}` exists" for keys in hold.keys),
             *(f"{release_folder(release)} is ready" for release in hold.releases),
         ]
         rows.append(f"1. **{release_folder(hold.step)}**, when {', '.join(needed)}")
-    return ["## Held back\n", f"These are {_GO_ON[target.engine]}.\n", *rows, ""]
+    return ["## Releases on hold\n", _RESUME_INSTRUCTIONS[target.engine], *rows, ""]
 
 
-def _by_hand(handoff: HandoffStep) -> str:
-    """One manual handoff."""
+def _explain_manual_handoff(handoff: HandoffStep) -> str:
+    """Return the README list item for one manual handoff."""
     source = handoff.source
     target_object = handoff.target_object
     into = handoff.target_step or (
         f"{target_object.kind} {target_object.name}" if target_object else handoff.target_cluster
     )
     name = f"sh handoffs/{slug(handoff)}.sh"
-    transfer = f"{source.kind} {source.name} of {handoff.cluster}/{source.namespace} -> {into}"
+    transfer = f"{source.kind} {source.name} in {handoff.cluster}/{source.namespace} -> {into}"
     if handoff.crossing == "import":
         return f"1. `{name} FILE`: {transfer}; FILE is the file from the operator of {handoff.organization}"
     if handoff.crossing == "export":

@@ -1,4 +1,6 @@
-"""The releases of a plan for an export: order, values, gaps and files from handoffs."""
+"""Prepare a plan's releases for export: their order, their values, the values that are missing, and files from
+handoffs.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +24,7 @@ from bevel_tui.records.steps import (
 )
 from bevel_tui.records.text import shell
 
-#: placeholder for values that only the cluster knows
+#: placeholder for values that must be looked up in the cluster
 FILL_IN = "FILL-IN"
 
 #: placeholder for an unknown Git repository
@@ -31,7 +33,7 @@ REPOSITORY = "https://git.example.com/you/network.git"
 
 @dataclass(frozen=True, slots=True)
 class ExportTarget:
-    """The deployment tool, its Git repository (`repository`, `branch`), and the ClusterSecretStore, if there is one."""
+    """The tool to export for, with its Git repository and branch and an optional ClusterSecretStore."""
 
     engine: str
     repository: str = REPOSITORY
@@ -41,36 +43,41 @@ class ExportTarget:
 
 @dataclass(frozen=True, slots=True)
 class MissingValue:
-    """A value that the exported file cannot contain. `path` is its place in the values, with list positions as
-    numbers."""
+    """A value that cannot be included in the exported file.
+
+    `path` locates it in the release's values, with ints for list indexes.
+    """
 
     path: tuple[str | int, ...]
     value: SecretValue | ClusterFact | ObjectValue
 
     @property
     def dotted(self) -> str:
-        """The path in the syntax of Helm and Flux: ``a.b[0].c``."""
+        """The path in Helm and Flux syntax, such as ``a.b[0].c``."""
         text = ""
         for part in self.path:
-            text += f"[{part}]" if isinstance(part, int) else f".{part}" if text else part
+            if isinstance(part, int):
+                text += f"[{part}]"
+            else:
+                text += f".{part}" if text else part
         return text
 
 
 @dataclass(frozen=True)
 class ExportPlan:
-    """A plan from the view of another deployment tool. It contains only steps of managed organizations."""
+    """A view of a plan for export to another deployment tool, limited to the steps of managed organizations."""
 
     network: Network
     plan: Plan
 
     @cached_property
     def releases(self) -> tuple[ReleaseStep, ...]:
-        """The releases of this operator, in a possible order."""
+        """The releases that this operator manages, in dependency order."""
         return tuple(step for step in self.plan.steps if isinstance(step, ReleaseStep) and step.managed)
 
     @cached_property
     def gateways(self) -> tuple[ReleaseStep, ...]:
-        """Releases without an organization: gateways, and external-dns."""
+        """The releases that do not belong to an organization: gateways and external-dns."""
         return tuple(step for step in self.releases if step.organization is None)
 
     @cached_property
@@ -83,36 +90,36 @@ class ExportPlan:
         return {step.id: step for step in self.plan.steps}
 
     def context(self, cluster: str) -> str:
-        """The kubeconfig context of a cluster."""
+        """Return the kubeconfig context of a cluster."""
         return self.network.cluster(cluster).context
 
     def clusters(self) -> list[str]:
-        """The clusters with releases, in the order of the network."""
+        """Return the names of the clusters that have releases, in preset order."""
         used = {step.cluster for step in self.releases}
         return [cluster.name for cluster in self.network.clusters if cluster.name in used]
 
     def before(self, step: ReleaseStep) -> tuple[ReleaseStep, ...]:
-        """The releases that must be installed directly before this one. Steps of other kinds are skipped."""
+        """Return the releases that `step` directly depends on, skipping over steps that are not releases."""
         earlier_ids = {earlier_step.id for earlier_step in self._find_earlier_steps(step)}
         return tuple(release for release in self.releases if release.id in earlier_ids)
 
     def waits_for(self, step: ReleaseStep) -> tuple[HandoffStep, ...]:
-        """The handoffs between this release and the releases before it."""
+        """Return the handoffs that must run after the preceding releases and before this release."""
         earlier_ids = {earlier_step.id for earlier_step in self._find_earlier_steps(step)}
         return tuple(
             handoff for handoff in self.handoffs if handoff.id in earlier_ids or handoff.target_step == step.id
         )
 
     def keys_for(self, step: ReleaseStep) -> tuple[KeysStep, ...]:
-        """The Secrets with node keys that this release needs."""
+        """Return the steps for the node key Secrets that this release needs."""
         return tuple(earlier_step for earlier_step in self._find_earlier_steps(step) if is_key_step(earlier_step))
 
     def files_for(self, step: ReleaseStep) -> tuple[HandoffStep, ...]:
-        """The handoffs that write a file of this release's chart."""
+        """Return the handoffs that write a file into this release's chart."""
         return tuple(handoff for handoff in self.handoffs if handoff.target_step == step.id)
 
     def wave(self, step: ReleaseStep) -> int:
-        """The length of the longest chain of releases before it."""
+        """Return the release's sync wave, which is the length of the longest chain of releases that it depends on."""
         if step.id not in self._waves:
             self._waves[step.id] = max((self.wave(earlier) + 1 for earlier in self.before(step)), default=0)
         return self._waves[step.id]
@@ -122,7 +129,7 @@ class ExportPlan:
         return {}
 
     def _find_earlier_steps(self, step: Step) -> Iterator[Step]:
-        """The steps that `step` needs, directly or through steps that are not releases."""
+        """Yield the steps that `step` depends on, directly or through steps that are not releases."""
         visited: set[str] = set()
         waiting = list(step.needs)
         while waiting:
@@ -137,19 +144,20 @@ class ExportPlan:
 
 
 def release_folder(step: ReleaseStep) -> str:
-    """The folder of a release: cluster/namespace/release."""
+    """Return a release's directory in the export: cluster/namespace/release."""
     return f"{step.cluster}/{step.namespace}/{step.release}"
 
 
 def is_key_step(step: Step) -> TypeGuard[KeysStep]:
-    """Whether a step creates a Secret with the keys of a node of this operator."""
+    """Return whether a step creates a Secret with the keys of one of this operator's nodes."""
     return isinstance(step, KeysStep) and not isinstance(step, PasswordsStep) and step.managed
 
 
 def export_values(step: ReleaseStep) -> tuple[dict[str, object], tuple[MissingValue, ...]]:
-    """The values for the file, and the gaps in them.
+    """Return a release's values for the exported file, and the values that are missing from them.
 
-    Secrets are left out. Facts of clusters are `FILL_IN`, or an empty mapping for parameters.
+    Secrets are omitted. Values that must be looked up in a cluster become `FILL_IN`, or an empty mapping in the case of
+    StorageClass parameters.
     """
     gaps: list[MissingValue] = []
     return _replace_in_mapping(step.values, (), gaps), tuple(gaps)
@@ -175,24 +183,24 @@ def _replace_gaps(value: object, path: tuple[str | int, ...], gaps: list[Missing
         return value
     gaps.append(MissingValue(path, value))
     if isinstance(value, SecretValue):
-        return ""  # it keeps its position in a list
+        return ""  # a placeholder preserves the positions in a list
     return {} if isinstance(value, ClusterFact) and value.what == "parameters" else FILL_IN
 
 
 def list_open_values(export_plan: ExportPlan) -> Iterator[tuple[ReleaseStep, str, str]]:
-    """For each gap that is not secret: its release, its dotted path, and the command that prints its value."""
+    """Yield the release, dotted path and lookup command for each missing value that is not a secret."""
     for step in export_plan.releases:
         for gap in export_values(step)[1]:
             if isinstance(gap.value, ClusterFact):
                 kubectl = shell.kubectl(export_plan.context(gap.value.cluster or step.cluster))
-                yield step, gap.dotted, f"{kubectl} {_ask_for_fact(gap.value)}"
+                yield step, gap.dotted, f"{kubectl} {_build_fact_lookup(gap.value)}"
             elif isinstance(gap.value, ObjectValue):
                 kubectl = shell.kubectl(export_plan.context(step.cluster), gap.value.ref.namespace)
-                yield step, gap.dotted, f"{kubectl} {_ask_for_object_value(gap.value)}"
+                yield step, gap.dotted, f"{kubectl} {_build_value_lookup(gap.value)}"
 
 
-def _ask_for_object_value(value: ObjectValue) -> str:
-    """Select the one field, because a Secret has private keys beside it."""
+def _build_value_lookup(value: ObjectValue) -> str:
+    """Return kubectl arguments that print only this value, because the same Secret may also hold private keys."""
     selection = f".data[{json.dumps(value.key)}]"
     if value.ref.kind == "Secret":
         selection += " | @base64d"
@@ -201,7 +209,7 @@ def _ask_for_object_value(value: ObjectValue) -> str:
     return f"get {value.ref.kind.lower()} {value.ref.name} -o json | jq -r {shell.quoted(selection)}  # as {value.form}"
 
 
-def _ask_for_fact(fact: ClusterFact) -> str:
+def _build_fact_lookup(fact: ClusterFact) -> str:
     match fact.what:
         case "provisioner" | "parameters":
             if fact.storage_class:

@@ -1,4 +1,4 @@
-"""YAML for readers: keys in their given order, and long texts on one line."""
+"""Write human-readable YAML that preserves key order and does not wrap long strings."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ class _ExportDumper(yaml.SafeDumper):
 
 
 def dump_document(value: object) -> str:
-    """One document."""
+    """Serialize a value as a single YAML document."""
     text: str = yaml.dump(value, Dumper=_ExportDumper, sort_keys=False, allow_unicode=True, width=1 << 16)
     return text
 
 
 def dump_documents(values: Iterable[object]) -> str:
-    """Several documents in one text, each after ``---``."""
+    """Serialize values as a multi-document YAML stream, with ``---`` before each document."""
     return "".join(f"---\n{dump_document(value)}" for value in values)

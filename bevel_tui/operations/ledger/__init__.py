@@ -1,1 +1,1 @@
-"""Reads the blocks and transactions of a running ledger, and deploys and calls the user's contracts."""
+"""Read the blocks and transactions of a running ledger, and deploy and call the user's contracts."""

@@ -1,7 +1,7 @@
-"""Entry points: deploy and call the user's contracts through the platform's module `contracts`.
+"""Deploy and call the user's contracts through the platform's `contracts` module.
 
-Some platforms describe contracts in the preset. Their contracts are deployed by an ordinary run, so that the preset stays the
-one description of the network. Other platforms deploy a contract with a transaction.
+Some platforms declare contracts in the preset. Those contracts are installed by a normal deployment, so that the preset
+remains the single source of truth for the network. Other platforms deploy a contract by sending a transaction.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, ReleaseApplied, RunFinished
 from bevel_tui.records.preset_problem import format_path, printable
 
-#: fields of a request that only some platforms use, with their options
+#: request fields that only some platforms support, mapped to their command-line options
 _OPTIONS = {
     "channel": "--channel",
     "key": "--key-env or --key-file",
@@ -46,13 +46,16 @@ _OPTIONS = {
     "collections": "--collections",
     "policy": "--policy",
 }
-_CODES_OF_OUTCOMES = {"timed-out": Code.TIMEOUT, "interrupted": Code.INTERRUPTED, "unusable": Code.CLUSTER_UNREACHABLE}
+_OUTCOME_CODES = {"timed-out": Code.TIMEOUT, "interrupted": Code.INTERRUPTED, "unusable": Code.CLUSTER_UNREACHABLE}
 
 ShowRun = Callable[[AsyncIterator[AnyEvent]], Awaitable[object]]
 
 
 def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> Network | None:
-    """The network with this contract, or None if its presets do not describe contracts. Raises BevelError."""
+    """Return the network with the contract added, or None if the platform does not declare contracts in presets.
+
+    Raises BevelError if the contract is invalid.
+    """
     changed = _find_module(network, source).add_to_preset(network, source, preset_folder)
     if changed is not None:
         _refuse_new_errors(network, changed)
@@ -61,22 +64,29 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
 
 
 def _refuse_new_errors(network: Network, changed: Network) -> None:
-    """Name the fields, but no lines: the user has not written them. Raises BevelError(USAGE)."""
-    former_problems = rules.problems(network)
-    errors = [one for one in rules.problems(changed) if one.severity == "error" and one not in former_problems]
+    """Raise BevelError(USAGE) if adding the contract introduced errors in the preset.
+
+    The error lists fields without line numbers, because the user did not write those lines.
+    """
+    existing_problems = rules.problems(network)
+    errors = [
+        problem
+        for problem in rules.problems(changed)
+        if problem.severity == "error" and problem not in existing_problems
+    ]
     if errors:
         raise BevelError(
             Code.USAGE,
-            f"The contract does not fit network {network.name}.",
+            f"The contract is not valid for network {network.name}.",
             details=tuple(f"{format_path(error.path)}: {printable(error.message, 2000)}" for error in errors),
-            remedy="Correct the options, or the file that they name. The preset and the clusters are unchanged.",
+            remedy="Fix the options or the file they refer to. The preset and the clusters are unchanged.",
         )
 
 
 async def deploy_contract(
     network: Network, source: ContractSource, options: RunOptions, cancel: Cancellation | None, show: ShowRun | None
 ) -> ContractResult:
-    """Deploy a contract. `show` reads the events of the run, if there is one. Raises BevelError."""
+    """Deploy a contract. If this requires a deployment run, `show` receives its events. Raises BevelError."""
     module = _find_module(network, source)
     wanted = add_to_preset(network, source, source.preset_folder)
     has_changed = None if wanted is None else await _deploy_network(wanted, options, cancel, show)
@@ -88,7 +98,7 @@ async def deploy_contract(
 async def _deploy_network(
     network: Network, options: RunOptions, cancel: Cancellation | None, show: ShowRun | None
 ) -> bool:
-    """Run a deployment, and return whether it has changed a release. Raises BevelError if it fails."""
+    """Run a deployment, and return whether it changed any release. Raises BevelError if it fails."""
     seen: list[AnyEvent] = []
 
     async def record_events() -> AsyncIterator[AnyEvent]:
@@ -103,8 +113,8 @@ async def _deploy_network(
         async for _ in record_events():
             pass
     finished = next(event for event in reversed(seen) if isinstance(event, RunFinished))
-    if finished.outcome not in ("ok", "unreachable"):  # after a failed check, the contract is deployed all the same
-        code = Code(finished.code) if finished.code else _CODES_OF_OUTCOMES.get(finished.outcome, Code.STEP_FAILED)
+    if finished.outcome not in ("ok", "unreachable"):  # the contract is deployed even if a check failed
+        code = Code(finished.code) if finished.code else _OUTCOME_CODES.get(finished.outcome, Code.STEP_FAILED)
         details = tuple((finished.error or "").splitlines())
         raise BevelError(code, "The contract was not deployed.", remedy=finished.remedy, details=details)
     return any(isinstance(event, ReleaseApplied) for event in seen)
@@ -118,16 +128,16 @@ async def invoke_contract(network: Network, call: ContractCall, kubeconfig: str 
 
 
 async def query_contract(network: Network, call: ContractCall, kubeconfig: str | None) -> ContractResult:
-    """Call a function without a transaction. Raises BevelError."""
+    """Call a contract function without sending a transaction. Raises BevelError."""
     module = _find_module(network, call)
     if not (call.contract and call.function):
-        raise BevelError(Code.USAGE, "A query needs the names of a contract and a function.")
+        raise BevelError(Code.USAGE, "A query requires a contract name and a function name.")
     async with _open_contracts(network, kubeconfig) as access:
         return replace(await module.query(access.network, access, call), changed=False)
 
 
 async def list_contracts(network: Network, kubeconfig: str | None) -> Sequence[Contract]:
-    """The contracts that this operator can call. Raises BevelError."""
+    """Return the contracts that this operator can call. Raises BevelError."""
     module = _find_module(network, ContractRequest())
     async with _open_contracts(network, kubeconfig) as access:
         return await module.list_contracts(access.network, access)
@@ -136,7 +146,7 @@ async def list_contracts(network: Network, kubeconfig: str | None) -> Sequence[C
 async def read_client_files(
     network: Network, identity: ClientIdentity | None, kubeconfig: str | None
 ) -> Mapping[str, str]:
-    """The files of a client program that come from the clusters. Raises BevelError."""
+    """Read the files that a client application needs from the clusters. Raises BevelError."""
     if identity is None:
         request = ContractCall()
     else:
@@ -148,15 +158,15 @@ async def read_client_files(
 
 
 def _find_module(network: Network, request: ContractRequest) -> Contracts:
-    """The platform's module. Raises BevelError if there is none, or if it cannot serve the request."""
+    """Return the platform's contracts module. Raises BevelError if there is none or it does not support the request."""
     kind = platform(network.platform.type)
     module = kind.contracts()
     if module is None:
         remedy = "Use the ledger's own tools. `bevel-tui connect` writes the addresses that they need."
-        raise BevelError(Code.USAGE, f"bevel-tui does not deploy or call contracts on {kind.title}.", remedy=remedy)
+        raise BevelError(Code.USAGE, f"bevel-tui cannot deploy or call contracts on {kind.title}.", remedy=remedy)
     for name, option in _OPTIONS.items():
         if getattr(request, name, None) and name not in module.OPTIONS:
-            raise BevelError(Code.USAGE, f"{kind.title} does not use {option}.", remedy="Omit the option.")
+            raise BevelError(Code.USAGE, f"{kind.title} does not support {option}.", remedy="Omit the option.")
     if request.organization:
         _require_own_organization(network, request.organization)
     return module
@@ -165,7 +175,7 @@ def _find_module(network: Network, request: ContractRequest) -> Contracts:
 def _require_own_organization(network: Network, name: str) -> None:
     names = [organization.name for organization in network.organizations if organization.managed]
     if name not in names:
-        message = f"You operate no organization named {name} in network {network.name}."
+        message = f"You do not operate an organization named {name} in network {network.name}."
         raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(names)}.")
 
 

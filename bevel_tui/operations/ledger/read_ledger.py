@@ -1,6 +1,6 @@
-"""Entry points: follow a network's ledger, or open one block or transaction.
+"""Follow a network's ledger, or look up a single block or transaction.
 
-The plan is that of what runs, so that networks which others deployed are read, too.
+The plan is based on what is actually running, so this also works for networks that were deployed by other tools.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ async def follow_ledger(
     pods: bool = True,
     parts: Backends | None = None,
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """Yield heights and blocks as `LedgerReader.follow` does. Raises BevelError."""
+    """Yield node heights and blocks as they arrive (see `LedgerReader.follow`). Raises BevelError."""
     reader = _find_reader(network)
     async with (
         open_ledger(network, kubeconfig, _describe_refusal, parts, pods=pods) as ledger,
@@ -43,7 +43,7 @@ async def follow_ledger(
 async def open_entry(
     network: Network, name: str, channel: str = "", kubeconfig: str | None = None, *, parts: Backends | None = None
 ) -> LedgerBlock | LedgerTransaction | None:
-    """The block or transaction with this number, hash or id. None if the ledger has neither. Raises BevelError."""
+    """Return the block or transaction with this number, hash or ID, or None if there is none. Raises BevelError."""
     reader = _find_reader(network)
     async with open_ledger(network, kubeconfig, _describe_refusal, parts) as ledger:
         return await reader.read(network, ledger, name, channel)
@@ -72,21 +72,24 @@ async def open_ledger(
     pods: bool = True,
     changes: bool = False,
 ) -> AsyncIterator[ClusterLedger]:
-    """Connect, observe and decide. With `changes`, the clusters must be the recorded ones. No Lease is taken, because
-    transactions need no lock, and application developers have no right to one.
+    """Connect to the network's clusters and yield access to its ledger.
 
-    Raises BevelError, also for what a cluster refuses later. `describe_refusal` gets the cause of a LedgerUnreadable.
+    If `changes` is true, the clusters must match the recorded ones. No Lease is acquired, because transactions do not
+    need a lock and application developers do not have permission to take one.
+
+    Raises BevelError, including for requests that a cluster rejects inside the block. `describe_refusal` turns the
+    cause of a LedgerUnreadable into the error message.
     """
     async with open_reachable_clusters(network, kubeconfig, (parts or Backends()).connect) as (clusters, errors):
         await require_members(network, clusters)
         proposal = await NetworkOperation(network, clusters, changes=changes).decide(lambda proposal: proposal)
         if not errors:
             require_domains(proposal.network, proposal.plan)
-        unwanted = "" if network.probe.pods else "the preset disables pods for checks (probe.pods)"
+        no_pods_reason = "" if network.probe.pods else "the preset disables pods for checks (probe.pods)"
         if not pods:
-            unwanted = "only a pod in the cluster can read it, and bevel-tui was started with --readonly"
+            no_pods_reason = "only a pod in the cluster can read it, and bevel-tui was started with --readonly"
         try:
-            yield ClusterLedger(proposal.network, proposal.plan, clusters, unwanted)
+            yield ClusterLedger(proposal.network, proposal.plan, clusters, no_pods_reason)
         except LedgerUnreadable as refusal:
             problem = refusal.problem
             raise BevelError(

@@ -1,1 +1,1 @@
-"""Renewal of certificates. Keys stay the same, and nodes are replaced one at a time."""
+"""Renew certificates while keeping their keys, restarting one node at a time."""

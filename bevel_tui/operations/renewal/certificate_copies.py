@@ -19,10 +19,11 @@ from bevel_tui.records.objects import JsonView, KubeObject
 async def replace_copies(
     access: ConnectedCluster, namespace: str, kinds: Sequence[str], old: bytes, new: bytes, *, apart_from: str = ""
 ) -> tuple[str, ...]:
-    """Replace the certificate `old` (PEM) in the ConfigMaps or Secrets (`kinds`) of a namespace.
+    """Replace every copy of the PEM certificate `old` with `new` in a namespace's ConfigMaps or Secrets, as selected by
+    `kinds`.
 
-    The object with the name `apart_from` is not changed. Returns the changed objects that Flux or Argo CD apply from Git,
-    and would set back. Raises BevelError.
+    The object named `apart_from` is skipped. Returns the changed objects that Flux or Argo CD manage from Git and would
+    therefore revert. Raises BevelError.
     """
     copies = await evaluate_in(access, lambda running: _find_copies(running, access.name, namespace, kinds, old))
     from_git = []
@@ -43,7 +44,7 @@ async def replace_copies(
 def _find_copies(
     running: Running, cluster: str, namespace: str, kinds: Sequence[str], pem: bytes
 ) -> list[tuple[KubeObject, list[str]]]:
-    """The objects that contain a certificate, each with the keys of its copies."""
+    """Return each object that contains the certificate, together with the data keys that hold it."""
     copies = []
     for kind in kinds:
         for listed in running.list(cluster, "v1", kind, namespace, labels="owner!=helm"):
@@ -55,8 +56,10 @@ def _find_copies(
 
 
 async def _write_values(access: ConnectedCluster, obj: KubeObject, new_values: Mapping[str, str]) -> None:
-    """Write as the field manager that applied the values, if there is one. Helm refuses to upgrade values that
-    another manager has changed."""
+    """Update an object's data, acting as the field manager that applied it if there is one.
+
+    Helm refuses to upgrade fields that another manager has changed.
+    """
     for entry in obj.meta.parts("managedFields"):
         fields = entry.part("fieldsV1")
         if entry.text("operation") != "Apply" or not all(f"f:{key}" in fields.part("f:data") for key in new_values):

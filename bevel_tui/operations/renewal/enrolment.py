@@ -20,38 +20,39 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
 )
 from bevel_tui.records.errors import BevelError, Code
 
-#: the lifetime of certificates that the CA itself issues to nodes and persons
+#: the lifetime of the certificates that the CA issues to nodes and users
 _YEAR = timedelta(days=365)
 
 
 async def enrol_identities(
     org: OrganizationRenewal, identities: Sequence[EnrolledIdentity], *, may_sign: bool = True
 ) -> None:
-    """Get new certificates and keep them in `org.new`. Raises BevelError. No Secret is changed.
+    """Request new certificates from the CA and store them in `org.new`, without changing any Secret.
 
-    `may_sign`: the certificate of an identity that the CA does not know is extended without it.
+    If `may_sign` is true, certificates for identities that the CA does not know are signed directly with the CA's key.
+    Raises BevelError.
     """
     due_entries = [(identity, entry) for identity in identities for entry in identity.held if entry.before is None]
     if not due_entries:
         return
     if not org.known.ca:
         raise renewal_error(f"Namespace {org.namespace} has no CA certificate (Secret {org.own.CA_SECRET}).")
-    answers = await run_renewal_job(org, [_describe_enrolment(number, *due) for number, due in enumerate(due_entries)])
-    certificates = dict(answers.certificates)
+    results = await run_renewal_job(org, [_describe_enrolment(number, *due) for number, due in enumerate(due_entries)])
+    certificates = dict(results.certificates)
     if may_sign:
-        certificates |= await _sign_unknown(org, [entry for _, entry in due_entries], answers.refusals)
+        certificates |= await _sign_unknown(org, [entry for _, entry in due_entries], results.refusals)
     problems = []
     for number, (identity, entry) in enumerate(due_entries):
         pem = certificates.get(number)
-        ca_answer = answers.refusals.get(number, "no response")
-        reason = ca_answer if pem is None else find_refusal(entry, pem, identity.enrolment, org.known.ca)
+        ca_response = results.refusals.get(number, "no response")
+        reason = ca_response if pem is None else find_refusal(entry, pem, identity.enrolment, org.known.ca)
         if pem is None or reason is not None:
             problems.append(f"{entry.secret}, {entry.certificate}: {reason}")
         else:
             org.new[entry.secret, entry.certificate] = pem
     if problems:
         message = f"The CA for {org.organization.name} did not issue new certificates."
-        message += " Nothing was changed." if may_sign else " The old ones are revoked."
+        message += " Nothing was changed." if may_sign else " The old ones have been revoked."
         raise BevelError(Code.STEP_FAILED, message, details=tuple(problems))
 
 
@@ -63,7 +64,9 @@ def _describe_enrolment(number: int, identity: EnrolledIdentity, entry: HeldCert
 async def _sign_unknown(
     org: OrganizationRenewal, entries: Sequence[HeldCertificate], refusals: Mapping[int, str]
 ) -> dict[int, bytes]:
-    """Sign directly with the CA's key, for identities that the CA does not know because its database was lost."""
+    """Sign certificates directly with the CA's key, for identities that the CA no longer knows because its database was
+    lost.
+    """
     numbers = [number for number, message in refusals.items() if org.own.UNKNOWN in message]
     if not numbers:
         return {}
@@ -81,7 +84,7 @@ async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | 
 
 
 def read_dns_names(pem: bytes) -> tuple[str, ...]:
-    """The DNS names in a certificate."""
+    """Return the DNS names in a certificate's Subject Alternative Name extension."""
     from cryptography import x509
 
     try:
@@ -92,5 +95,5 @@ def read_dns_names(pem: bytes) -> tuple[str, ...]:
 
 
 def _ca_host(pem: bytes) -> str:
-    """A host name for which the CA's certificate is valid."""
+    """Return a hostname that the CA's certificate is valid for."""
     return next((name.replace("*", "ca") for name in read_dns_names(pem)), "ca")

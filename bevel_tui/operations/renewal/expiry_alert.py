@@ -1,7 +1,7 @@
-"""The alert for the first of an organization's certificates to expire.
+"""Maintain the alert for an organization's earliest certificate expiry.
 
-No node has a metric for it, so the rule contains the date. A plan cannot know that date, and `renew` runs no Helm. So the
-rule is an object of its own, which the cluster deletes together with the organization's other rules.
+Nodes have no metric for this, so the date is written into the rule. A plan cannot know the date and `renew` does not
+run Helm, so the rule is a separate object. Kubernetes garbage-collects it together with the organization's other rules.
 """
 
 from __future__ import annotations
@@ -29,12 +29,15 @@ _NAME = "ledger-certificates"
 
 
 async def update_expiry_alerts(network: Network, clusters: Mapping[str, ConnectedCluster]) -> None:
-    """Write the rules that are missing or outdated, where the Prometheus operator is. Raises BevelError and ApiError."""
+    """Create or update the expiry alert rules in clusters that run the Prometheus Operator.
+
+    Raises BevelError or ApiError.
+    """
     if network.monitoring is None:
         return
     for org in await read_own_organizations(network, clusters):
         labels = {**network_labels(network.name), **network.monitoring.labels}
-        # an account that may only renew leaves the rule to the next deployment
+        # if the account only has permission to renew, leave the rule for the next deployment
         try:
             change = await evaluate_in(org.access, partial(_decide_rule, org, labels))
             if change:
@@ -56,7 +59,7 @@ async def _write_rule(access: ConnectedCluster, rule: Object, exists: bool) -> N
 def _decide_rule(
     org: OrganizationCertificates, labels: Mapping[str, str], running: Running
 ) -> tuple[Object, bool] | None:
-    """The rule to write, and whether an outdated one exists."""
+    """Return the rule to write and whether an outdated version exists, or None if there is nothing to write."""
     owner = running.get(org.organization.cluster, ObjectRef(OPERATOR, _KIND, NAME, org.namespace))
     if owner is None:
         return None

@@ -1,8 +1,8 @@
-"""Replace the nodes whose certificates are due, as the rule for stopping a node (`network.stop_rule`) permits.
+"""Restart the nodes whose certificates are due, when `network.stop_rule` allows them to be stopped.
 
-Each node gets its certificates and restarts. `judge_pod` says whether it works, as after any restart. It cannot tell whether the
-node serves its new certificate and still has its channels, because that needs the organization's keys. A Job asks that. If a
-check fails, the old certificates return.
+Each node gets its new certificates and is restarted. As after any restart, `judge_pod` checks whether the node is
+healthy. A Job then checks that the node serves its new certificate and still has its channels, because those checks
+require the organization's keys. If a check fails, the old certificates are restored.
 """
 
 from __future__ import annotations
@@ -34,31 +34,35 @@ from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step
 from bevel_tui.tasks import gather_all
 
-#: timeout in seconds until a replaced pod is ready
-_READY = 600.0
-#: the same for a node that was down already, most likely for another reason
-_READY_AFTER_OUTAGE = 90.0
+#: timeout in seconds for a replaced pod to become ready
+_READY_TIMEOUT = 600.0
+#: a shorter timeout for a node that was already down, most likely for an unrelated reason
+_READY_TIMEOUT_IF_DOWN = 90.0
 
 
 class DueNode(NamedTuple):
-    """A node with its organization. It has no `ledger_node` if no service depends on it."""
+    """A node that is due for renewal, with its organization.
+
+    `ledger_node` is None if no service depends on the node.
+    """
 
     org: OrganizationRenewal
     identity: EnrolledIdentity
     ledger_node: LedgerNode | None
 
     def rank(self) -> tuple[bool, int]:
-        """An interrupted renewal is first, and then the node that leads the fewest channels."""
+        """Return a sort key that puts interrupted renewals first, followed by the nodes that lead the fewest channels."""
         return not self.identity.cut_off, self.org.leads.get(self.identity.name, 0)
 
 
 async def replace_due_nodes(
     organizations: Sequence[OrganizationRenewal], steps: Sequence[Step], stop_signal: StopSignal
 ) -> AsyncGenerator[Renewal, None]:
-    """Replace the due nodes of this operator's organizations. Raises the first BevelError.
+    """Renew and restart the due nodes of the managed organizations. Raises the first BevelError that occurs.
 
-    Nodes that are down go first and together, because expired certificates may be the cause. One that stays down does
-    not hold the others back. Working nodes stop one at a time, because each stop fails the requests of its clients.
+    Nodes that are down are handled first and in parallel, because expired certificates may be the cause. A node that
+    stays down does not block the others. Healthy nodes are stopped one at a time, because stopping a node fails its
+    clients' requests.
     """
     if not any(map(_list_due_identities, organizations)):
         return
@@ -87,7 +91,7 @@ def _list_due_identities(org: OrganizationRenewal) -> list[EnrolledIdentity]:
 async def _split_due_nodes(
     organizations: Sequence[OrganizationRenewal], stops: NodeStops
 ) -> tuple[list[DueNode], list[DueNode]]:
-    """Return the due nodes that are down, and the others. Each organization notes which of its nodes are down."""
+    """Split the due nodes into those that are down and those that are up, and record the former in each `org.down`."""
     nodes = {
         (node.organization, node.release): node
         for node in list_stoppable_nodes(organizations[0].network)
@@ -107,8 +111,10 @@ async def _split_due_nodes(
 async def replace_lanes(
     lanes: Sequence[Sequence[DueNode]], stops: NodeStops, stop_signal: StopSignal
 ) -> AsyncGenerator[Renewal, None]:
-    """Replace the nodes of all lanes. After an error, the other lanes end with the node that they are replacing. Raises
-    the first error (BevelError)."""
+    """Renew the nodes of all lanes in parallel, one node at a time per lane.
+
+    After an error, the other lanes finish their current node and stop. The first BevelError is then raised.
+    """
     errors: list[BevelError] = []
 
     async def replace_lane(lane: Sequence[DueNode]) -> AsyncGenerator[Renewal, None]:
@@ -116,7 +122,8 @@ async def replace_lanes(
         try:
             while waiting and not errors:
                 stop_signal.check()
-                # a restart can change the leaders, and the check after each node has asked for them
+                # pick the next node each time, because a restart can change the leaders; the check after each node
+                # refreshes them
                 due_node = min(waiting, key=DueNode.rank)
                 waiting.remove(due_node)
                 async for report in _replace_in_turn(due_node, stops, stop_signal):
@@ -151,10 +158,10 @@ async def _replace_in_turn(
 async def replace_node(
     org: OrganizationRenewal, identity: EnrolledIdentity, remark: str
 ) -> AsyncGenerator[Renewal, None]:
-    """Renew one node. If it fails, restore the old certificates, unless they have expired, and raise BevelError."""
+    """Renew one node. On failure, restore the old certificates unless they have expired, and raise BevelError."""
     await write_new_certificates(org, identity)
     yield org.report("enrolled", identity, remark)
-    seconds = _READY_AFTER_OUTAGE if identity.name in org.down else _READY
+    seconds = _READY_TIMEOUT_IF_DOWN if identity.name in org.down else _READY_TIMEOUT
     node = replace(_find_pods(org, identity), network=org.network, role=identity.role)
     try:
         await _restart(node, seconds)
@@ -166,7 +173,7 @@ async def replace_node(
     except BevelError as error:
         if min(read_expiry(entry.before or entry.pem) for entry in identity.held) > time.time():
             await end_replacement(org, identity, is_verified=False)
-            with contextlib.suppress(BevelError):  # the failure may have other causes than the certificates
+            with contextlib.suppress(BevelError):  # the failure may be unrelated to the certificates
                 await _restart(node, seconds)
             yield org.report("restored", identity, error.message)
         raise
@@ -176,8 +183,10 @@ async def replace_node(
 
 
 async def require_working_orderers(org: OrganizationRenewal) -> None:
-    """Check that the orderers that count as working have their channels, except those whose renewal was interrupted.
-    Raises BevelError."""
+    """Raise BevelError unless the running orderers have their channels.
+
+    Orderers with an interrupted renewal are skipped.
+    """
     orderers = [orderer for orderer in org.known.of("orderer") if not orderer.cut_off and orderer.name not in org.down]
     await _require_accepted_certificates(org, [await _expect_node(org, orderer) for orderer in orderers])
 
@@ -187,41 +196,45 @@ def _find_pods(org: OrganizationRenewal, identity: EnrolledIdentity) -> NodePods
 
 
 def _read_new_fingerprint(org: OrganizationRenewal, identity: EnrolledIdentity) -> str:
-    """That of the TLS certificate in the node's Secret. Empty if it has none."""
+    """Return the fingerprint of the TLS certificate that is now in the node's Secret, or "" if there is none."""
     tls = next((entry for entry in identity.held if entry.profile), None)
     return compute_fingerprint(org.new.get((tls.secret, tls.certificate), tls.pem)) if tls else ""
 
 
 async def _expect_node(org: OrganizationRenewal, identity: EnrolledIdentity, fingerprint: str = "") -> RenewedNode:
-    """Peers get no pod's address: clients in the cluster must find a peer by its name before the next one stops."""
+    """Return the expected state of a node, for the Job that verifies it.
+
+    Only orderers are checked by pod IP. Peers are checked by DNS name, because clients in the cluster must be able to
+    resolve a peer before the next one stops.
+    """
     node = org.own.node(org.network, identity, org.namespace, fingerprint)
     if identity.role == "orderer":
-        with contextlib.suppress(ApiError):  # the node's name works without it
+        with contextlib.suppress(ApiError):  # fall back to the node's DNS name
             for pod in await read_pods(_find_pods(org, identity)):
                 return replace(node, pod_address=Pod(pod).status.text("podIP"))
     return node
 
 
 async def _require_accepted_certificates(org: OrganizationRenewal, nodes: Sequence[RenewedNode]) -> None:
-    """Check that the nodes serve the expected certificates and have their channels, within their timeouts. Raises BevelError."""
+    """Raise BevelError unless the nodes serve the expected certificates and have their channels before their timeouts."""
     if not nodes:
         return
-    answers = await run_renewal_job(org, nodes)
+    results = await run_renewal_job(org, nodes)
     problems = []
     for node in nodes:
-        state, channels = answers.nodes.get(node.name, ("silent", ()))
+        state, channels = results.nodes.get(node.name, ("silent", ()))
         org.leads[node.name] = sum(bool(channel.get("leads")) for channel in channels)
         if state != "well":
             details = ", ".join(f"{c.get('name')}: {c.get('consensusRelation')}, {c.get('status')}" for c in channels)
             problems.append(f"{node.name}: {org.own.STATES.get(state, state)}" + (f" ({details})" if details else ""))
     if problems:
-        message = f"Not every node of {org.organization.name} is healthy, so bevel-tui will not change any more nodes."
+        message = f"Some of {org.organization.name}'s nodes are unhealthy, so bevel-tui will not change any more nodes."
         raise BevelError(Code.STEP_FAILED, message, remedy=REMEDY, details=tuple(problems))
 
 
 async def replace_pod(access: ConnectedCluster, namespace: str, workload: str) -> None:
-    """Restart a StatefulSet with one pod that is no node of the ledger, and wait until it is ready. Raises BevelError."""
-    await _restart(NodePods.of_stateful_set(access, namespace, workload), _READY)
+    """Restart a single-pod StatefulSet that is not a ledger node, and wait until it is ready. Raises BevelError."""
+    await _restart(NodePods.of_stateful_set(access, namespace, workload), _READY_TIMEOUT)
 
 
 async def _restart(node: NodePods, seconds: float) -> None:

@@ -1,4 +1,4 @@
-"""An organization while its renewal is executed, and the place of its Jobs."""
+"""Track an organization's state during a renewal, and where the renewal Jobs run."""
 
 from __future__ import annotations
 
@@ -23,33 +23,36 @@ from bevel_tui.records.objects import Object
 
 @dataclass(kw_only=True)
 class RenewalSite:
-    """A namespace whose Secrets change, and in which the Jobs for that run."""
+    """A namespace whose Secrets are being renewed, and in which the renewal Jobs run."""
 
     access: ConnectedCluster
     network: Network
     namespace: str
 
     async def find_job_settings(self) -> tuple[str, Object]:
-        """An image with openssl, and fields for the spec of a Job's pod. Raises BevelError."""
+        """Return an image that includes openssl, and extra pod spec fields for a Job. Raises BevelError."""
         return self.network.probe_image, {}
 
 
 @dataclass(kw_only=True)
 class OrganizationRenewal(OrganizationCertificates, RenewalSite):
-    """An organization with its cluster, and the state of its nodes."""
+    """An organization that is being renewed, with its cluster connection and the state of its nodes."""
 
     #: number of channels that each orderer led at the last query
     leads: dict[str, int] = field(default_factory=dict)
-    #: the nodes that were down when the replacements began, and have not returned
+    #: the nodes that were down when the renewal started and have not recovered
     down: set[str] = field(default_factory=set)
 
     @classmethod
     def begin(cls, decided: OrganizationCertificates, clusters: Mapping[str, ConnectedCluster]) -> OrganizationRenewal:
-        """The state before the first change."""
+        """Create the initial state for renewing an organization."""
         return cls(**{**vars(decided), "new": {}}, access=clusters[decided.organization.cluster])
 
     async def find_job_settings(self) -> tuple[str, Object]:
-        """The image of the nodes' init container, unless the platform has one for bevel-tui's pods, and their scheduling."""
+        """Return the image and the scheduling settings for a Job, both taken from the nodes' pods.
+
+        The image is that of the nodes' init container, unless the platform provides an image for bevel-tui's pods.
+        """
         container, spec = await evaluate_in(self.access, partial(find_preparing_container, self))
         has_own_image = self.network.platform.choose_probe_image(self.network) is not None
         image = self.network.probe_image if has_own_image else str(container["image"])
@@ -59,13 +62,16 @@ class OrganizationRenewal(OrganizationCertificates, RenewalSite):
 async def read_own_organizations(
     network: Network, clusters: Mapping[str, ConnectedCluster]
 ) -> list[OrganizationRenewal]:
-    """This operator's organizations that have a CA in these clusters now. Raises BevelError."""
+    """Return the managed organizations that currently have a CA in these clusters. Raises BevelError."""
     found = await evaluate(partial(list_own_organizations, network), begin_observation(network, clusters), clusters)
     return [OrganizationRenewal.begin(organization, clusters) for organization in found]
 
 
 async def reread_secrets(org: OrganizationRenewal) -> None:
-    """Observe the Secrets again after a change. Those of a renewed CA have other copies that are due. Raises BevelError."""
+    """Reload the organization's Secrets after a change, because renewing the CA makes more copies outdated.
+
+    Raises BevelError.
+    """
     org.known = (await evaluate_in(org.access, partial(read_organization, org.network, org.organization))).known
     names = {identity.name for identity in org.due}
     org.due = tuple(identity for identity in org.known.all if identity.name in names)

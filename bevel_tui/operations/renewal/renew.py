@@ -1,7 +1,7 @@
-"""Renew the certificates of an organization's CA, administrators, users and nodes. Their keys stay the same.
+"""Renew the certificates of an organization's CA, administrators, users and nodes, keeping their keys.
 
-The CA is renewed first, because no certificate outlives it. Nodes follow one at a time (`node_replacements`): the next node
-is replaced when the last one shows its new certificate and takes part in the ledger again.
+The CA is renewed first, because no certificate can outlive it. Nodes follow one at a time (see `node_replacements`):
+each node must serve its new certificate and rejoin the ledger before the next one is restarted.
 """
 
 from __future__ import annotations
@@ -48,7 +48,10 @@ from bevel_tui.tasks import gather_all
 async def find_due_renewals(
     network: Network, wanted: RenewalScope, kubeconfig: str | None = None
 ) -> tuple[Renewal, ...]:
-    """The renewals that `renew` would make in this operator's organizations. Changes nothing. Raises BevelError."""
+    """Return the renewals that `renew` would perform in the managed organizations, without changing anything.
+
+    Raises BevelError.
+    """
     if not _has_certificates(network, wanted):
         return ()
     async with _connect_own_clusters(network, kubeconfig) as clusters:
@@ -59,9 +62,9 @@ async def find_due_renewals(
 async def renew(
     network: Network, wanted: RenewalScope, kubeconfig: str | None = None, cancel: Cancellation | None = None
 ) -> AsyncGenerator[Renewal, None]:
-    """Renew the certificates that `find_due_renewals` lists. Renewals that an earlier run began are finished first.
+    """Renew the certificates that `find_due_renewals` lists, after finishing any interrupted renewals.
 
-    Raises BevelError (step-failed) if a node does not work with its new certificates. Its old ones are restored then.
+    If a node does not work with its new certificates, the old ones are restored and BevelError(step-failed) is raised.
     """
     if not _has_certificates(network, wanted):
         return
@@ -80,7 +83,7 @@ async def renew(
 def execute(
     proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal, wanted: RenewalScope
 ) -> AsyncGenerator[Renewal, None]:
-    """Renew what is due, and yield each result. The caller holds the Leases. Raises BevelError."""
+    """Perform the proposed renewals and yield each result. The caller must hold the Leases. Raises BevelError."""
     if proposal.organizations:
         return _renew_with_cas(proposal, clusters, stop_signal, wanted)
     return self_signed.renew(proposal, clusters, stop_signal)
@@ -95,78 +98,90 @@ def _connect_own_clusters(
 async def _renew_with_cas(
     proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal, wanted: RenewalScope
 ) -> AsyncGenerator[Renewal, None]:
-    everywhere = [OrganizationRenewal.begin(org, clusters) for org in proposal.organizations]
+    organizations = [OrganizationRenewal.begin(org, clusters) for org in proposal.organizations]
     if wanted.new_keys:
-        for org in everywhere:
+        for org in organizations:
             stop_signal.check()
             for line in await _replace_due_keys(org):
                 yield line
-    async for line in _renew_authorities(everywhere, stop_signal):
+    async for line in _renew_authorities(organizations, stop_signal):
         yield line
-    async for line in _renew_people([org for org in everywhere if org.due], stop_signal):
+    async for line in _renew_users_and_admins([org for org in organizations if org.due], stop_signal):
         yield line
-    async with aclosing(replace_due_nodes(everywhere, proposal.steps, stop_signal)) as reports:
+    async with aclosing(replace_due_nodes(organizations, proposal.steps, stop_signal)) as reports:
         async for line in reports:
             yield line
-    for org in everywhere:
-        if org.ca_renewed and not wanted.new_keys:  # the run that renewed the CA has renewed everything else, too
+    for org in organizations:
+        if (
+            org.ca_renewed and not wanted.new_keys
+        ):  # everything else has now been renewed too, so the CA's renewal is complete
             await patch_secret(org, org.own.CA_SECRET, {}, {UNFINISHED: None})
     await update_expiry_alerts(proposal.network, clusters)
 
 
-async def _renew_authorities(everywhere: list[OrganizationRenewal], stop_signal: StopSignal) -> AsyncIterator[Renewal]:
-    for org in everywhere:
+async def _renew_authorities(
+    organizations: list[OrganizationRenewal], stop_signal: StopSignal
+) -> AsyncIterator[Renewal]:
+    for org in organizations:
         if org.ca_due:
             stop_signal.check()
             async for line in _renew_expired_admins(org):
                 yield line
-            async for line in _renew_authority(org, everywhere):
+            async for line in _renew_authority(org, organizations):
                 yield line
 
 
-async def _renew_people(organizations: list[OrganizationRenewal], stop_signal: StopSignal) -> AsyncIterator[Renewal]:
-    """Enrol all due identities, also the nodes. Then write the certificates of administrators and users."""
+async def _renew_users_and_admins(
+    organizations: list[OrganizationRenewal], stop_signal: StopSignal
+) -> AsyncIterator[Renewal]:
+    """Enrol all due identities, including nodes, then write the new certificates of administrators and users."""
     await gather_all(enrol_identities(org, org.due) for org in organizations)
     for org in organizations:
         for identity in org.due:
             if identity.role in {"administrator", "user"}:
                 stop_signal.check()
-                yield await _renew_person(org, identity)
+                yield await _renew_user_or_admin(org, identity)
         await distribute_administrator_certificate(org)
 
 
 def _has_certificates(network: Network, wanted: RenewalScope) -> bool:
-    """Raises BevelError if new keys are wanted for a platform without users."""
+    """Return whether the platform has certificates to renew.
+
+    Raises BevelError if new keys are requested on a platform that has no users.
+    """
     record = platform(network.platform.type)
     if wanted.new_keys and record.renewal() is None:
-        raise BevelError(Code.USAGE, f"A network of {record.title} has no users whose keys bevel-tui can replace.")
+        raise BevelError(Code.USAGE, f"{record.title} networks have no users whose keys bevel-tui can replace.")
     return record.certificates() is not None
 
 
 async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
-    """Give the due users new keys. None is due afterwards."""
+    """Give the due users new keys, and clear `org.due`."""
     if org.due:
         await revoke(org, await read_record(org), [user.name for user in org.due])
     users = org.due
     org.due = ()
     return [
-        org.report("renewed", user, "it has new keys, and all its earlier certificates are revoked") for user in users
+        org.report("renewed", user, "new keys were issued and all previous certificates were revoked") for user in users
     ]
 
 
 async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Renewal, None]:
-    """Renew expired administrators with the old CA certificate, because they must sign the change of the CA."""
+    """Renew expired administrators under the old CA certificate, because they have to sign the CA update."""
     expired = [admin for admin in org.known.of("administrator") if admin.ends < time.time() and not admin.cut_off]
     if expired:
         await enrol_identities(org, expired)
         for administrator in expired:
-            yield await _renew_person(org, administrator)
+            yield await _renew_user_or_admin(org, administrator)
         org.new.clear()
 
 
-async def _renew_person(org: OrganizationRenewal, identity: EnrolledIdentity) -> Renewal:
-    """Renew an administrator or a user. If the ledger identifies administrators by their certificates, it accepts the
-    old and the new one until the Secret contains the new one."""
+async def _renew_user_or_admin(org: OrganizationRenewal, identity: EnrolledIdentity) -> Renewal:
+    """Renew the certificate of an administrator or a user.
+
+    If the ledger identifies administrators by certificate, it accepts both the old and the new certificate until the
+    Secret has been updated.
+    """
     entries = [entry for entry in identity.held if not entry.profile]
     by_certificate = identity.role == "administrator" and org.own.is_administrator_in_ledger(org.organization)
     if identity.role == "user":
@@ -186,19 +201,22 @@ async def _renew_person(org: OrganizationRenewal, identity: EnrolledIdentity) ->
 
 
 async def _renew_authority(
-    org: OrganizationRenewal, everywhere: Sequence[OrganizationRenewal]
+    org: OrganizationRenewal, organizations: Sequence[OrganizationRenewal]
 ) -> AsyncIterator[Renewal]:
-    """Give one CA a later expiry date. `everywhere` are the organizations whose namespaces may contain copies.
+    """Extend the expiry date of an organization's CA. `organizations` are those whose namespaces may hold copies of its
+    certificate.
 
-    The ledger's configuration is changed first, so that it accepts the nodes' old and new certificates alike. The old
-    certificate stays in the Secret until the end, so that a later run can continue. Raises BevelError.
+    The ledger configuration is updated first, so that it accepts both the old and the new node certificates. The old CA
+    certificate stays in the Secret until the end, so that an interrupted run can be resumed. Raises BevelError.
     """
     secret = org.own.CA_SECRET
     key = "tls.crt"
     if org.known.ca_before is None:
         if read_expiry(org.known.ca) < time.time():
-            reason = "has expired, so its nodes can no longer connect. Renewing the CA requires a working ledger."
-            raise renewal_error(f"The CA certificate of {org.organization.name} {reason}")
+            raise renewal_error(
+                f"The CA certificate for {org.organization.name} has expired, so its nodes can no longer connect. "
+                "Renewing the CA requires a working ledger."
+            )
         old = org.known.ca
         period = org.ca_period or lifetime(org.known.ca)
         renewal_time = datetime.now(UTC).replace(microsecond=0)
@@ -214,7 +232,7 @@ async def _renew_authority(
     yield org.report_ca("published", ", ".join(places))
     await replace_pod(org.access, org.namespace, org.own.authority_workload(org.network, org.organization))
     from_git: list[str] = []
-    for copy_holder in everywhere:
+    for copy_holder in organizations:
         from_git += await replace_copies(copy_holder.access, copy_holder.namespace, ("ConfigMap",), old, new)
     await patch_secret(org, secret, {key + BEFORE: None})
     await reread_secrets(org)

@@ -1,6 +1,6 @@
-"""The Jobs that sign with private keys, so that these stay in their Secrets: certificates, and changes of the ledger's configuration.
+"""Run the Jobs that sign certificates and ledger configuration updates, so that private keys stay in the cluster.
 
-Each script ends with a mark, so that a partial log is never trusted.
+Each script prints an end marker, so that a truncated log is never trusted.
 """
 
 from __future__ import annotations
@@ -21,34 +21,37 @@ from bevel_tui.records.objects import Object
 from bevel_tui.records.restricted_job import MARK
 
 #: maximum number of log lines to read
-_LINES = 10_000
+_MAX_LOG_LINES = 10_000
 
 
 async def run_script(site: RenewalSite, job: ScriptJob, settings: tuple[str, Object] | None = None) -> Sequence[str]:
-    """Run a Job and return its log. `settings` replace those of `RenewalSite.find_job_settings`.
+    """Run a Job and return its log. `settings` overrides the result of `RenewalSite.find_job_settings`.
 
-    Raises BevelError if the Job cannot run, exceeds its deadline, or ends early.
+    Raises BevelError if the Job cannot run, exceeds its deadline, or exits early.
     """
     image, pod = settings or await site.find_job_settings()
     name = name_job("renewal")
     access = site.access
     manifest = job.build(name, site.namespace, network_labels(site.network.name), image, pod)
     try:
-        lines = await run_job(access, apply_to_job(site.network, access.name, manifest), job.seconds, tail=_LINES)
+        lines = await run_job(
+            access, apply_to_job(site.network, access.name, manifest), job.seconds, tail=_MAX_LOG_LINES
+        )
     except JobFailed as failure:
         raise renewal_error(f"Job {site.namespace}/{name} cannot run: {failure.problem.cause}") from None
     if not any(line.strip() == f"{MARK} end" for line in lines):
         last_line = lines[-1] if lines else "(none)"
-        raise renewal_error(f"Job {site.namespace}/{name} ended early; its last log line was: {last_line}")
+        raise renewal_error(f"Job {site.namespace}/{name} exited early. Its last log line was: {last_line}")
     return lines
 
 
 async def sign_certificates(
     site: RenewalSite, secret: str, key: str, wanted: Sequence[LongerCertificate | RevocationList], *, whose: str
 ) -> list[bytes]:
-    """Sign with the private key in the entry `key` of `secret`, and return the certificates (PEM) in the order of `wanted`.
+    """Sign certificates with the private key stored under `key` in `secret`, and return them as PEM in the order of
+    `wanted`.
 
-    `whose` describes the key in errors. Raises BevelError.
+    `whose` describes the key in error messages. Raises BevelError.
     """
     signatures, refusals = signing_job.read_signatures(
         await run_script(site, signing_job.build_job(secret, key, wanted))
@@ -61,21 +64,21 @@ async def sign_certificates(
 
 
 async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[LongerCertificate | RevocationList]) -> list[bytes]:
-    """`sign_certificates` with the key of the organization's CA."""
+    """Sign certificates or revocation lists with the key of the organization's CA. See `sign_certificates`."""
     return await sign_certificates(
         org, org.own.CA_SECRET, "tls.key", wanted, whose=f"of the {org.organization.name} CA"
     )
 
 
 async def change_ledger(org: OrganizationRenewal, change: CertificateChange) -> Sequence[str]:
-    """Make a change in every part of the ledger's configuration that contains the certificate, and return the Job's log.
+    """Apply a certificate change to every affected part of the ledger configuration, and return the Job's log.
 
-    Parts that already have the change stay as they are. Raises BevelError.
+    Parts that are already up to date are skipped. Raises BevelError.
     """
     job = org.own.build_ledger_job(org.network, org.organization, change)
     lines = () if job is None else await run_script(org, job)
-    answers = org.own.read_ledger(lines)
-    problems = [f"{name}: {message}" for name, (is_changed, message) in answers.items() if not is_changed]
+    results = org.own.read_ledger(lines)
+    problems = [f"{name}: {message}" for name, (is_changed, message) in results.items() if not is_changed]
     if problems:
         subject = "the revocations" if change.kind == "revoke" else "a new certificate"
         raise renewal_error(f"The ledger did not accept {subject} for {org.organization.name}.", *problems)

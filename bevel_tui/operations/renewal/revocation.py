@@ -1,8 +1,9 @@
-"""Revoke certificates: at the CA first, so that they get no successors, and then in the ledger.
+"""Revoke certificates, first at the CA so that they cannot be renewed, and then in the ledger.
 
-A removed user, a changed attribute and a leaked key take the same way. The user loses the password and all certificates,
-and gets new keys if the preset still has the user. A mark on the Secrets lets the next run finish an interrupted one.
-New passwords and keys go from this process's memory into their Secrets, and Jobs read them there.
+Removing a user, changing an attribute and replacing a leaked key all follow the same procedure. The user's password and
+certificates are invalidated, and the user gets new keys if still listed in the preset. An annotation on the Secrets
+lets the next run finish an interrupted revocation. New passwords and keys are written directly from memory to their
+Secrets, where the Jobs read them.
 """
 
 from __future__ import annotations
@@ -46,7 +47,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.restricted_job import read_reports
 
-#: suffix of the entries that wait in a Secret for the CA's certificate
+#: suffix of the Secret entries that are staged until the CA issues a certificate
 _NEXT = ".next"
 
 
@@ -57,7 +58,10 @@ async def revoke(
     identities: Sequence[str] = (),
     serials: Sequence[int] = (),
 ) -> None:
-    """Revoke the users with these `names`, and strangers' `identities` and `serials`. Raises BevelError and ApiError."""
+    """Revoke the users in `names`, along with any unknown `identities` and certificate `serials`.
+
+    Raises BevelError or ApiError.
+    """
     wanted = org.own.list_users(org.organization)
     users = [user for name, user in find_users(org).items() if name in names]
     attributes = {name: dict(wanted.get(name, {})) for name in sorted(names)}
@@ -77,7 +81,7 @@ async def revoke(
     await reread_secrets(org)
     unknown = ", ".join(f"{serial:x}" for serial in serials if serial not in revoked)
     if unknown:
-        message = f"The CA of {org.organization.name} has no certificate with the serial number {unknown} among those that `close` lists."
+        message = f"Serial number {unknown} is not among the certificates that `close` lists for {org.organization.name}'s CA."
         raise BevelError(Code.USAGE, message, remedy=f"List the certificates: bevel-tui close {org.network.name}")
 
 
@@ -93,34 +97,42 @@ async def _revoke_in_ledger(
     await publish_lists(org, record)
 
 
-async def _revoke_at_ca(org: OrganizationRenewal, withdrawal: RevocationRequest) -> set[int]:
-    """Return the serial numbers for the ledger, also those that the CA had revoked before."""
-    job = org.own.build_revocation_job(org.network, org.organization, withdrawal, org.known.ca)
+async def _revoke_at_ca(org: OrganizationRenewal, request: RevocationRequest) -> set[int]:
+    """Revoke certificates at the CA. Return the serial numbers to revoke in the ledger, including those revoked
+    earlier.
+    """
+    job = org.own.build_revocation_job(org.network, org.organization, request, org.known.ca)
     reports = list(read_reports(await run_script(org, job)))
     refusals = [details for kind, details in reports if kind == "refused"]
     if refusals:
-        raise renewal_error(f"The CA of {org.organization.name} did not revoke the certificates.", *refusals)
+        raise renewal_error(f"The CA for {org.organization.name} did not revoke the certificates.", *refusals)
     issued = [x509.load_der_x509_certificate(base64.b64decode(text)) for kind, text in reports if kind == "issued"]
-    # the ledger's configuration names earlier certificates of these keys, and would refuse a list with them for ever
+    # the ledger configuration refers to earlier certificates for these keys, and would permanently reject a list that
+    # revokes them
     needed = [entry.parsed.public_key() for one in list_own_identities(org) if one.role != "user" for entry in one.held]
     return {certificate.serial_number for certificate in issued if certificate.public_key() not in needed}
 
 
 async def remember_serials(org: OrganizationRenewal, user: EnrolledIdentity) -> None:
-    """Note a user's certificates before their renewal, because they stay valid. Raises BevelError."""
+    """Record the serial numbers of a user's certificates before a renewal, because the old certificates stay valid.
+
+    Raises BevelError.
+    """
     serials = " ".join(f"{serial:x}" for serial in sorted(user.serials | user.earlier_serials))
     await patch_secret(org, user.held[0].secret, {}, {EARLIER_SERIALS: serials})
 
 
 async def _mark_users(org: OrganizationRenewal, users: Iterable[EnrolledIdentity], state: str) -> None:
     for user in users:
-        for entry in reversed(user.held):  # the first Secret decides
+        for entry in reversed(user.held):  # the state is read from the first Secret, so mark that one last
             await patch_secret(org, entry.secret, {}, {USER_STATE: state})
 
 
 @dataclass(frozen=True, slots=True)
 class _KeyChange:
-    """A Secret's `old` certificate, its new `key` (PEM), and the `draft` from which a renewal makes its request."""
+    """A pending key replacement: the `old` certificate, the new PEM `key`, and the `draft` certificate used to build
+    the request.
+    """
 
     old: HeldCertificate
     key: bytes = field(repr=False)
@@ -128,7 +140,10 @@ class _KeyChange:
 
 
 async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> None:
-    """Store new passwords, unless the organization is open. Raises BevelError and ApiError."""
+    """Generate and store new passwords for the users, unless the organization is open.
+
+    Raises BevelError or ApiError.
+    """
     present = await evaluate_in(org.access, lambda running: running.namespace(org.access.name, org.namespace).secrets)
     for user in users:
         secret, key = org.own.locate_password(org.own.name_user(user, org.namespace))
@@ -137,7 +152,7 @@ async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> N
 
 
 async def replace_keys(org: OrganizationRenewal, users: Sequence[EnrolledIdentity]) -> None:
-    """Give users new keys, and certificates with the attributes that the CA has for them. Raises BevelError."""
+    """Give users new keys and new certificates, with the attributes that are registered at the CA. Raises BevelError."""
     changes = {entry: _make_key(entry) for user in users for entry in user.held}
     for change in changes.values():
         draft = change.draft
@@ -158,13 +173,13 @@ async def replace_keys(org: OrganizationRenewal, users: Sequence[EnrolledIdentit
 def _take_public_values(
     org: OrganizationRenewal, users: Sequence[EnrolledIdentity], changes: Iterable[_KeyChange]
 ) -> dict[str, dict[str, bytes]]:
-    """Remove the new certificates from `org.new`. Return them and the CA's, by Secret and key."""
+    """Pop the new certificates from `org.new`, and return them with the CA certificate, keyed by Secret and data key."""
     public = {}
     for change in changes:
         secret = change.old.secret
         certificate = org.new.pop((secret, change.draft.certificate))
         public[secret] = {change.old.certificate: certificate}
-        if secret in org.known.administrators:  # Bevel makes each user the administrator of its own folder
+        if secret in org.known.administrators:  # Bevel makes each user the administrator of their own MSP directory
             public[secret]["admincerts"] = certificate
     for user in users:
         for copy in user.authorities:
@@ -173,7 +188,7 @@ def _take_public_values(
 
 
 def _make_key(entry: HeldCertificate) -> _KeyChange:
-    """The draft is self-signed, and has the old subject."""
+    """Generate a new key, and a self-signed draft certificate with the old subject."""
     key = ec.generate_private_key(ec.SECP256R1())
     pem = serialization.Encoding.PEM
     subject = entry.parsed.subject

@@ -1,7 +1,7 @@
-"""An organization's revocation lists: their record in its namespace, and their way into the ledger.
+"""Record an organization's certificate revocation lists in its namespace, and publish them to the ledger.
 
-Nodes do not ask the CA, so each channel needs the lists. Lists are only added, and the record takes over those that it
-finds in a channel. A record from an older backup therefore withdraws no revocation.
+Nodes do not query the CA, so every channel needs its own copy of the lists. Lists are only ever added, and any list
+found in a channel is merged into the record, so restoring an older backup cannot undo a revocation.
 """
 
 from __future__ import annotations
@@ -20,17 +20,17 @@ from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.restricted_job import read_reports
 
-#: one to collect the lists, one to spread them, and one because a pod can mount an outdated ConfigMap
+#: one round to collect the lists, one to distribute them, and a spare in case a pod mounts a stale ConfigMap
 _ROUNDS = 3
 
 
 async def read_record(org: OrganizationRenewal) -> RevocationRecord:
-    """The record as it is now. Raises BevelError."""
+    """Read the organization's current revocation record. Raises BevelError."""
     return await evaluate_in(org.access, partial(find_record, org))
 
 
 async def write_record(org: OrganizationRenewal, record: RevocationRecord) -> None:
-    """Raises ApiError."""
+    """Create or update the ConfigMap that holds the revocation record. Raises ApiError."""
     data = {
         LISTS_KEY: json.dumps(sorted(record.lists)),
         IDENTITIES_KEY: "".join(f"{name}\n" for name in sorted(record.identities)),
@@ -43,7 +43,10 @@ async def write_record(org: OrganizationRenewal, record: RevocationRecord) -> No
 
 
 async def publish_lists(org: OrganizationRenewal, record: RevocationRecord) -> None:
-    """Give the record and all channels of the organization the same lists. Raises BevelError and ApiError."""
+    """Sync the revocation lists between the record and all of the organization's channels.
+
+    Raises BevelError or ApiError.
+    """
     channels = set(org.own.changeable_channels(org.network, org.organization))
     record.channels = set()
     for _ in range(_ROUNDS):
@@ -58,4 +61,4 @@ async def publish_lists(org: OrganizationRenewal, record: RevocationRecord) -> N
             record.channels = channels
             await write_record(org, record)
             return
-    raise renewal_error(f"Some channels of {org.organization.name} still lack a revocation list.")
+    raise renewal_error(f"Some of {org.organization.name}'s channels are still missing a revocation list.")

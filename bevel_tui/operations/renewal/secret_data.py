@@ -1,5 +1,7 @@
-"""Write certificates into the Secrets of identities. The old certificate stays beside the new one until the new one
-is verified."""
+"""Write renewed certificates to the identities' Secrets.
+
+The old certificate is kept until the new one has been verified.
+"""
 
 from __future__ import annotations
 
@@ -14,14 +16,15 @@ from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, EnrolledIdentity, parse_certificate
 from bevel_tui.records.steps import ObjectRef
 
-#: new values of a Secret by key; None removes one
+#: new Secret values by data key; None removes the key
 Values = Mapping[str, bytes | None]
 Annotations = Mapping[str, str | None]
 
 
 async def write_new_certificates(org: OrganizationRenewal, identity: EnrolledIdentity) -> None:
-    """Write an identity's new certificates and its CA's current one into its Secrets, and keep the old ones beside
-    them."""
+    """Write an identity's new certificates and the current CA certificate to its Secrets, keeping the old ones for
+    rollback.
+    """
     changes: dict[str, dict[str, bytes]] = defaultdict(dict)
     for entry in identity.held:
         new = org.new.get((entry.secret, entry.certificate))
@@ -34,7 +37,7 @@ async def write_new_certificates(org: OrganizationRenewal, identity: EnrolledIde
 
 
 async def end_replacement(org: OrganizationRenewal, identity: EnrolledIdentity, *, is_verified: bool) -> None:
-    """Remove the old certificates if the new ones are verified. Otherwise, restore the old ones."""
+    """Finish a renewal by deleting the old certificates if the new ones were verified, or restoring them if not."""
     old_certificates = {(entry.secret, entry.certificate): entry.before or entry.pem for entry in identity.held}
     old_certificates |= {(copy.secret, copy.key): copy.before or copy.pem for copy in identity.authorities}
     changes: dict[str, dict[str, bytes | None]] = defaultdict(dict)
@@ -46,7 +49,7 @@ async def end_replacement(org: OrganizationRenewal, identity: EnrolledIdentity, 
 
 
 async def distribute_administrator_certificate(org: OrganizationRenewal) -> None:
-    """Update the nodes' copies of their administrator's certificate. Nodes read them when they start."""
+    """Update the nodes' copies of the administrator certificate. Nodes read their copy at startup."""
     changes = {}
     administrators = [identity for identity in org.due if identity.role == "administrator"]
     for entry in (entry for identity in administrators for entry in identity.held if not entry.profile):
@@ -61,23 +64,24 @@ async def distribute_administrator_certificate(org: OrganizationRenewal) -> None
 async def patch_secrets_and_vault(
     org: OrganizationRenewal, changes: Mapping[str, Values], annotations: Annotations | None = None
 ) -> None:
-    """Change Secrets by name, and their current certificates in Vault. Raises BevelError."""
+    """Apply `changes` to the named Secrets, and write the current certificates to Vault as well. Raises BevelError."""
     current = {
         secret: {key: value for key, value in values.items() if value and not key.endswith(BEFORE)}
         for secret, values in changes.items()
     }
-    # first, because the next run renews a Secret that still has the old certificate
+    # update Vault first, because after an interruption the next run only renews Secrets that still have the old
+    # certificate
     await set_vault_entries(org, {secret: values for secret, values in current.items() if values})
     for secret, values in changes.items():
         await patch_secret(org, secret, values, annotations)
 
 
 async def patch_secret(site: RenewalSite, secret: str, values: Values, annotations: Annotations | None = None) -> None:
-    """Change some values and annotations of a Secret, and nothing in Vault. Raises BevelError."""
+    """Patch a Secret's values and annotations without updating Vault. Raises BevelError."""
     data = {key: None if value is None else base64.b64encode(value).decode() for key, value in values.items()}
     patch = {"metadata": {"annotations": dict(annotations) if annotations else {}}, "data": data}
     try:
-        answer = await site.access.client.patch(ObjectRef("v1", "Secret", secret, site.namespace), patch)
+        response = await site.access.client.patch(ObjectRef("v1", "Secret", secret, site.namespace), patch)
     except ApiError as error:
         raise renewal_error(f"Secret {site.namespace}/{secret} cannot be changed: {error.message}") from None
-    answer.clear()  # the answer contains the whole Secret with its keys
+    response.clear()  # the response contains the whole Secret, including private keys

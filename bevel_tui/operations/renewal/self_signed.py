@@ -1,7 +1,7 @@
-"""Renew certificates that no CA issues: those of gateways, services and Corda's database.
+"""Renew the certificates that are not issued by a CA: those of gateways, services and Corda's database.
 
-The keys in their Secrets stay the same and sign the new certificates. Vault and all copies follow. Then the pods that
-read them at their start are replaced, one at a time.
+Each new certificate is signed with the existing key in its Secret. Vault and all copies are updated next. Finally, the
+pods that read the certificates at startup are restarted one at a time.
 """
 
 from __future__ import annotations
@@ -43,14 +43,14 @@ from bevel_tui.records.objects import Workload
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-#: the longest common name [RFC 5280, ub-common-name]
-_NAME = 64
+#: maximum length of a common name [RFC 5280, ub-common-name]
+_MAX_COMMON_NAME_LENGTH = 64
 
 
 async def renew(
     proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal
 ) -> AsyncGenerator[Renewal, None]:
-    """Renew the proposal's Secrets. The caller holds the Leases. Raises BevelError."""
+    """Renew the certificates in the proposal's Secrets. The caller must hold the Leases. Raises BevelError."""
 
     def find_site(secret: CertificateSecret) -> RenewalSite:
         return RenewalSite(
@@ -67,17 +67,19 @@ async def renew(
             yield line
     for tls_secret in renewed_secrets:
         site = find_site(tls_secret)
-        await _check_shown_certificate(site, tls_secret)
+        await _check_served_certificate(site, tls_secret)
         await patch_secret(site, tls_secret.ref.name, {key + BEFORE: None for key in tls_secret.before})
         yield tls_secret.report("renewed")
 
 
 async def _write_new_certificate(site: RenewalSite, tls_secret: CertificateSecret) -> CertificateSecret:
-    """Write a new certificate into the Secret, unless an earlier run has done it, and then into Vault. Raises
-    BevelError."""
+    """Write a new certificate to the Secret, unless an earlier run already did, and then to Vault.
+
+    Raises BevelError.
+    """
     if not tls_secret.before:
         new = (await _sign_longer_certificate(site, tls_secret)).strip()
-        # an entry can contain the private key beside the certificate
+        # an entry may hold the private key as well as the certificate
         data = (await read_object(site.access, tls_secret.ref)).data
         changes = {
             key: with_certificate(base64.b64decode(data[key]), new) for key in tls_secret.own.places if key in data
@@ -85,7 +87,7 @@ async def _write_new_certificate(site: RenewalSite, tls_secret: CertificateSecre
         changes |= {key + BEFORE: pem for key, pem in tls_secret.now.items()}
         await patch_secret(site, tls_secret.ref.name, changes)
         tls_secret = replace(tls_secret, now=dict.fromkeys(tls_secret.now, new), before=tls_secret.now)
-    # after the Secret, because the next run finds there what it has to replace in Vault
+    # update Vault after the Secret, because a resumed run learns from the Secret what to replace in Vault
     if site.network.vault is not None:
         await replace_in_vault(site, tls_secret.own.vault, dict(tls_secret.replaced).items())
     return tls_secret
@@ -93,7 +95,7 @@ async def _write_new_certificate(site: RenewalSite, tls_secret: CertificateSecre
 
 async def _sign_longer_certificate(site: RenewalSite, tls_secret: CertificateSecret) -> bytes:
     current_time = datetime.now(UTC).replace(microsecond=0)
-    begins = current_time - timedelta(minutes=5)  # clocks differ
+    begins = current_time - timedelta(minutes=5)  # allow for clock skew
     longer_certificate = LongerCertificate(
         tls_secret.pem,
         begins + lifetime(tls_secret.pem),
@@ -107,16 +109,16 @@ async def _sign_longer_certificate(site: RenewalSite, tls_secret: CertificateSec
 
 
 def _make_common_name(pem: bytes, current_time: datetime) -> str:
-    """A common name that no earlier certificate of this server had."""
+    """Return a common name with a timestamp suffix, so that it differs from the server's earlier certificates."""
     day = f".{current_time:%Y%m%d%H%M}"
     first = next(iter(subject_values(parse_certificate(pem), "CN")), "")
     prefix, _, last = first.rpartition(".")
     host = prefix if last.isdecimal() and len(last) == len(day) - 1 else first
-    return host[: _NAME - len(day)] + day
+    return host[: _MAX_COMMON_NAME_LENGTH - len(day)] + day
 
 
-async def _check_shown_certificate(site: RenewalSite, tls_secret: CertificateSecret) -> None:
-    """Check that the server shows its new certificate, if it can be asked. Raises BevelError."""
+async def _check_served_certificate(site: RenewalSite, tls_secret: CertificateSecret) -> None:
+    """Check that the server presents its new certificate, if the server can be queried. Raises BevelError."""
     server = tls_secret.own.shown_at
     if server is None:
         return
@@ -132,20 +134,22 @@ async def replace_readers(
     changed: Sequence[CertificateSecret],
     stop_signal: StopSignal,
 ) -> AsyncGenerator[Renewal, None]:
-    """Replace the copies in all namespaces of this operator, then the pods that read a changed certificate. The pods
-    of the certificates' owners are first, because other nodes trust the certificates that these services show. Raises
-    BevelError."""
+    """Replace the copies of the changed certificates in all managed namespaces, then restart the pods that use them.
+
+    The pods of the organizations that own the certificates are restarted first, because other nodes trust the
+    certificates that those services present. Raises BevelError.
+    """
     if not changed:
         return
     network = proposal.network
     owners = {secret.organization for secret in changed}
-    ours_first = sorted((org for org in network.organizations if org.managed), key=lambda org: org.name not in owners)
-    for org in ours_first:
+    owners_first = sorted((org for org in network.organizations if org.managed), key=lambda org: org.name not in owners)
+    for org in owners_first:
         await _replace_all_copies(clusters[org.cluster], namespace_of(network, org), changed)
     steps = [step for step in proposal.steps if isinstance(step, ReleaseStep)]
     stops = NodeStops(network, steps, clusters)
     ends = min(read_expiry(secret.pem) for secret in changed)
-    for org in ours_first:
+    for org in owners_first:
         access = clusters[org.cluster]
         namespace = namespace_of(network, org)
         for name in await evaluate_in(access, partial(_list_readers, network, org, changed)):
@@ -183,7 +187,9 @@ def _find_step_id(steps: Sequence[ReleaseStep], cluster: str, workload: ObjectRe
 def _list_readers(
     network: Network, org: Organization, changed: Sequence[CertificateSecret], running: Running
 ) -> list[str]:
-    """The StatefulSets of an organization that read a changed certificate. Those without a ready pod are first."""
+    """Return the names of the organization's StatefulSets that use a changed certificate, those with no ready pod
+    first.
+    """
     names = {secret.ref.name for secret in changed}
     vault_readers = {
         secret.own.vault_readers for secret in changed if secret.organization == org.name and network.vault

@@ -1,4 +1,4 @@
-"""Write changed certificates into Vault, because pods and Jobs read them from there when they start."""
+"""Write changed certificates to Vault, because pods and Jobs read them from there at startup."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ from bevel_tui.records.objects import ContainerSpec, MutableObject, PodSpec, Wor
 async def set_vault_entries(
     org: OrganizationRenewal, values: Mapping[str, Mapping[str, bytes]], secrets: Sequence[str] = ()
 ) -> None:
-    """Write `values`, by Secret and key, into Vault if there is one. They may refer to `secrets`. Raises BevelError."""
+    """Write `values`, keyed by Secret and data key, to Vault if the network uses it.
+
+    Values may refer to the Secrets listed in `secrets`. Raises BevelError.
+    """
     if org.network.vault is None or not values:
         return
     container, spec = await evaluate_in(org.access, partial(find_preparing_container, org))
@@ -28,8 +31,10 @@ async def set_vault_entries(
 
 
 async def replace_in_vault(site: RenewalSite, path: str, pairs: Iterable[tuple[bytes, bytes]]) -> None:
-    """Replace certificates (old and new PEM) in an entry of Vault. `path` is below the organization's prefix. Can be
-    repeated. Raises BevelError."""
+    """Replace certificates in a Vault entry, given as (old, new) PEM pairs. The call is idempotent.
+
+    `path` is relative to the organization's prefix. Raises BevelError.
+    """
     container, spec = await evaluate_in(site.access, partial(_find_vault_reader, site.access.name, site.namespace))
     await _run_vault_job(site, [vault_job.replacing_task(path, pairs)], container, spec)
 
@@ -37,7 +42,7 @@ async def replace_in_vault(site: RenewalSite, path: str, pairs: Iterable[tuple[b
 async def _run_vault_job(
     site: RenewalSite, tasks: Sequence[str], container: ContainerSpec, spec: PodSpec, secrets: Sequence[str] = ()
 ) -> None:
-    """Run the Job with image, environment and account of a container that reads from Vault, and its pod's spec."""
+    """Run a Vault Job with the image, environment and service account of an existing container that reads from Vault."""
     job = vault_job.build_job(tasks, _read_environment(container), _find_ca_volume(container, spec), secrets)
     pod = {**select_fields(spec, *SCHEDULING, "affinity", "serviceAccountName"), "automountServiceAccountToken": True}
     refused = vault_job.read_refusals(await run_script(site, job, (container.image, pod)))
@@ -46,7 +51,10 @@ async def _run_vault_job(
 
 
 def _find_vault_reader(cluster: str, namespace: str, running: Running) -> tuple[ContainerSpec, PodSpec]:
-    """A container of the namespace that reads from Vault, and its pod's spec. Raises BevelError."""
+    """Return a container in the namespace that reads from Vault, and its pod spec.
+
+    Raises BevelError if there is none.
+    """
     for api, kind in (("batch/v1", "Job"), ("apps/v1", "StatefulSet")):
         for workload in map(Workload, running.list(cluster, api, kind, namespace)):
             for container in workload.pod_spec.all_containers:
@@ -62,7 +70,7 @@ def _read_environment(container: ContainerSpec) -> dict[str, str]:
 
 
 def _find_ca_volume(container: ContainerSpec, spec: PodSpec) -> MutableObject | None:
-    """The source of the volume with Vault's CA certificate. None if the pod has no such volume."""
+    """Return the source of the volume that holds Vault's CA certificate, or None if the pod has no such volume."""
     name = next(
         (mount["name"] for mount in container.mounts if mount.text("mountPath").rstrip("/") == "/etc/ssl/certs"), None
     )

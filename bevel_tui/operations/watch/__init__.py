@@ -1,1 +1,4 @@
-"""Snapshots of clusters, kept current by one list-and-watch per kind and cluster. Only `repair_actions` changes a cluster."""
+"""Keep snapshots of clusters up to date, using one list-and-watch per kind and cluster.
+
+Only repairs change a cluster.
+"""

@@ -1,4 +1,7 @@
-"""Test of the access to a cluster's API. Failures become states that rules can distinguish without parsing messages."""
+"""Test access to a cluster's API server.
+
+Failures are mapped to states, so that diagnosis rules do not have to parse messages.
+"""
 
 from __future__ import annotations
 
@@ -25,10 +28,13 @@ _STATES: dict[Code, AccessState] = {
 
 
 async def measure_access(client: KubeClient) -> Access:
-    """Send one small request and measure its time. Raises ApiError if the server does not respond or refuses."""
+    """Send a small request to the API server and measure its latency.
+
+    Raises ApiError if the server does not respond or rejects the credentials.
+    """
     import aiohttp
 
-    await client.authorize()  # a login is no latency
+    await client.authorize()  # log in first, so that it does not count as latency
     began = time.monotonic()
     try:
         async with await client.open("GET", "/version", timeout=aiohttp.ClientTimeout(total=10)) as response:
@@ -40,7 +46,7 @@ async def measure_access(client: KubeClient) -> Access:
             skew = _measure_skew(response)
     except (aiohttp.ClientError, OSError, TimeoutError) as error:
         raise ApiError(0, "Unreachable", str(error) or "no response within 10 s") from None
-    if response.status >= 500:  # it may pass
+    if response.status >= 500:  # the error may be transient, so try again
         document = await client.version()
     version = str(document.get("gitVersion") or "")
     return Access("ok", "", client.server, version, latency, skew, await _read_identity(client))
@@ -56,7 +62,7 @@ async def _read_identity(client: KubeClient) -> str:
 
 
 def _measure_skew(response: aiohttp.ClientResponse) -> float | None:
-    """Return the seconds by which the server's clock is ahead, from the Date header (whole seconds)."""
+    """Return how many seconds the server's clock is ahead, based on the Date header, which has one-second resolution."""
     try:
         return parsedate_to_datetime(response.headers["Date"]).timestamp() + 0.5 - time.time()
     except (KeyError, ValueError, TypeError):

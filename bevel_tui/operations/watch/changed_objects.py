@@ -1,7 +1,7 @@
-"""The comparison of a watched cluster with its releases.
+"""Detect drift by comparing a watched cluster's objects with its Helm releases.
 
-A watch keeps too few fields for it, so the objects are read whole. That happens once for each namespace, and again only after
-the watch has seen a change there.
+The watch keeps too few fields for this, so the full objects are read. Each namespace is read once, and again after the
+watch sees a change there.
 """
 
 from __future__ import annotations
@@ -26,25 +26,28 @@ from bevel_tui.records.kubernetes.changed_objects import WORKLOADS
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot
 from bevel_tui.tasks import gather_or_stop
 
-#: kinds that no release contains, or whose changes say nothing about one
-_RESTLESS_KINDS = frozenset({"Pod", "Event", "EndpointSlice", "ReplicaSet", "Job", "Lease", "ResourceQuota"})
-#: seconds after which a namespace is compared again, because roles and budgets are not watched
-_AGAIN = 300.0
+#: kinds that are never part of a release, or whose changes do not indicate drift
+_IGNORED_KINDS = frozenset({"Pod", "Event", "EndpointSlice", "ReplicaSet", "Job", "Lease", "ResourceQuota"})
+#: seconds after which a namespace is compared again anyway, because roles and disruption budgets are not watched
+_RECHECK_INTERVAL = 300.0
 
 
 class ClusterComparison:
-    """The changed objects of one cluster, by namespace."""
+    """Tracks, per namespace, the objects in one cluster that differ from their release."""
 
     def __init__(self) -> None:
         self._changes: dict[str, tuple[ChangedObject, ...]] = {}
-        #: the versions of a namespace's objects at its last comparison, and the time of that
+        #: a hash of each namespace's object versions at its last comparison, and the time of that comparison
         self._compared: dict[str, tuple[int, float]] = {}
         self._lock = asyncio.Lock()
 
     async def update(
         self, access: ConnectedCluster, snapshot: ClusterSnapshot, namespaces: Collection[str]
     ) -> tuple[ChangedObject, ...]:
-        """Compare these namespaces and the earlier ones, as far as they have changed. Return all changes. Raises no errors."""
+        """Refresh the comparison for these and all previously compared namespaces, and return all changed objects.
+
+        Namespaces that have not changed are skipped. Errors are ignored.
+        """
         async with self._lock:
             released = {release.namespace for release in snapshot.releases}
             versions = _hash_versions(snapshot, released & {*namespaces, *self._changes})
@@ -53,9 +56,9 @@ class ClusterComparison:
 
     async def _compare(self, access: ConnectedCluster, namespace: str, version: int) -> None:
         last_version, last_time = self._compared.get(namespace, (None, 0.0))
-        if version == last_version and time.monotonic() - last_time < _AGAIN:
+        if version == last_version and time.monotonic() - last_time < _RECHECK_INTERVAL:
             return
-        with contextlib.suppress(BevelError):  # the diagnosis reports a cluster that does not answer
+        with contextlib.suppress(BevelError):  # the diagnosis already reports unresponsive clusters
             rule = partial(_list_changes, access.name, namespace)
             readers: Readers = {UnpackedRecord: unpack_record}
             self._changes[namespace] = await evaluate(rule, Running(""), {access.name: access}, readers)
@@ -67,9 +70,9 @@ def _list_changes(cluster: str, namespace: str, running: Running) -> tuple[Chang
 
 
 def _hash_versions(snapshot: ClusterSnapshot, namespaces: Collection[str]) -> dict[str, int]:
-    """Return for each namespace a number that changes with its objects. The status of a workload does not count."""
+    """Return a hash for each namespace that changes whenever its objects do. Workload status is ignored."""
     versions: dict[str, set[tuple[object, ...]]] = {namespace: set() for namespace in namespaces}
-    for kind in snapshot.objects.keys() - _RESTLESS_KINDS:
+    for kind in snapshot.objects.keys() - _IGNORED_KINDS:
         field = "generation" if kind in WORKLOADS else "resourceVersion"
         for obj in snapshot.of(kind):
             if obj.namespace in versions:

@@ -1,8 +1,8 @@
-"""Results of reachability checks, kept between their rounds.
+"""Store the results of reachability checks between rounds.
 
-Failures during a deployment do not count, because the network is incomplete. Older failures do not count either,
-because the deployment may have resolved them. A failure from before its pod became ready does not count either.
-`CheckAnswers` returns these results as skipped until the checks run again.
+A failure is ignored if it occurred during a deployment (the network was incomplete), before a deployment (which may
+have fixed it), or before the pod became ready. `CheckAnswers` reports such results as skipped until the checks run
+again.
 """
 
 from __future__ import annotations
@@ -19,23 +19,23 @@ _OUTDATED = "The pod became ready after this check. Run the checks again."
 
 
 class CheckAnswers:
-    """Results of checks by network and cluster.
+    """The latest check results, by network and cluster.
 
-    Each round has its start time, and each network the last time when a deployment was running. `clock` returns the
-    seconds of a monotonic clock.
+    To detect stale results, it records when each round started and when each network was last being deployed. `clock`
+    is a monotonic clock in seconds.
     """
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
         self._rounds: dict[tuple[str, str], tuple[float, tuple[CheckResult, ...]]] = {}
-        self._worked: dict[str, float] = {}
+        self._last_deploying: dict[str, float] = {}
 
     def begin(self) -> float:
-        """Return the start time of a round, for `put`."""
+        """Return the current time, to pass to `put` as the start of a round."""
         return self._clock()
 
     def put(self, network: str, cluster: str, began: float, results: tuple[CheckResult, ...]) -> None:
-        """Store the results of a round for one cluster. They replace those of the previous round."""
+        """Store a round's results for one cluster, replacing those of the previous round."""
         self._rounds[network, cluster] = (began, results)
 
     def forget(self, network: str) -> None:
@@ -44,17 +44,20 @@ class CheckAnswers:
 
     def at_work(self, network: str) -> None:
         """Record that a deployment of the network is running now."""
-        self._worked[network] = self._clock()
+        self._last_deploying[network] = self._clock()
 
     def all(self, snapshot: Snapshot) -> tuple[CheckResult, ...]:
-        """Return all results. Failures and warnings that do not count in `snapshot` are skipped, with the reason."""
+        """Return all results. Failures and warnings that are stale according to `snapshot` are marked as skipped, with
+        a reason.
+        """
         current_results = []
         for (network, _), (began, results) in self._rounds.items():
-            # networks can share a cluster, and some checks have no other sign of theirs
-            for result in [_name_network(one, network) for one in results] if len(snapshot.networks) > 1 else results:
+            # networks can share a cluster, and some results would not otherwise show which network they belong to
+            for stored in results:
+                result = _tag_with_network(stored, network) if len(snapshot.networks) > 1 else stored
                 if result.status in {"ok", "skipped"}:
                     current_results.append(result)
-                elif began <= self._worked.get(network, float("-inf")):
+                elif began <= self._last_deploying.get(network, float("-inf")):
                     current_results.append(_skip_result(result, _DEPLOYING))
                 elif is_outdated(snapshot, result, self._clock() - began):
                     current_results.append(_skip_result(result, _OUTDATED))
@@ -63,7 +66,7 @@ class CheckAnswers:
         return tuple(current_results)
 
 
-def _name_network(result: CheckResult, network: str) -> CheckResult:
+def _tag_with_network(result: CheckResult, network: str) -> CheckResult:
     return result.model_copy(update={"facts": {**result.facts, NETWORK_FACT: network}})
 
 

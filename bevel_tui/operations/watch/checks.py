@@ -1,6 +1,7 @@
-"""Repeated reachability checks for a watch, and the state of the ledgers that they show: heights, peers, genesis.
+"""Run reachability checks repeatedly during a watch, and collect the ledger state they report: heights, peers and
+genesis.
 
-Every cluster that responds is checked. A cluster that does not respond does not block the others.
+Every cluster that responds is checked, and an unresponsive cluster does not block the others.
 """
 
 from __future__ import annotations
@@ -42,9 +43,9 @@ if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed
 
 
-#: seconds between two questions to the nodes. A round of checks is too slow to show a partition within a minute
-_ASK_AGAIN = 10.0
-#: while all is well, only every so many rounds have reads between the organizations, which the nodes log
+#: seconds between node queries; a full round of checks is too slow to detect a partition within a minute
+_NODE_QUERY_INTERVAL = 10.0
+#: while the network is healthy, run cross-organization reads only every Nth round, because the nodes log them
 _RELAY_ROUNDS = 5
 
 
@@ -66,7 +67,7 @@ def read_ledger_figures(
 
 
 class CheckedClusters(Protocol):
-    """The clusters that are checked, and the place for the results."""
+    """The interface through which the checks read the watched clusters and store their results."""
 
     checks: CheckAnswers
     ledgers: dict[str, tuple[LedgerFigures, ...]]
@@ -76,19 +77,19 @@ class CheckedClusters(Protocol):
 
     @property
     def kubeconfig(self) -> str | None:
-        """The kubeconfig of all clusters without one of their own."""
+        """The default kubeconfig, for clusters that do not specify their own."""
 
     def running_networks(self) -> tuple[Network, ...]:
-        """Return the networks that are known now, without the stopped ones."""
+        """Return the currently known networks, excluding stopped ones."""
 
     def founding(self, network: str) -> Mapping[str, str] | None:
         """Return the recorded state of a network, or None if no cluster has it."""
 
     def names(self, network: str) -> dict[str, str]:
-        """Return the names of a network's clusters in the snapshot, by their names in the network."""
+        """Map the cluster names that a network uses to the cluster names in the snapshot."""
 
     def describe(self, network: str) -> NetworkFacts:
-        """Return the facts of a network from its records, without the `voters` that the ledger has reported."""
+        """Return a network's facts from its records, without the `voters` reported by the ledger."""
 
     def cluster_of(self, network: str, cluster: str) -> ClusterFeed | None:
         """Return the observed cluster that a network calls `cluster`, or None."""
@@ -97,17 +98,17 @@ class CheckedClusters(Protocol):
         """Return the current snapshot of all clusters."""
 
     def touch(self) -> None:
-        """Report a change outside the clusters."""
+        """Signal a change that did not come from a cluster watch, such as new check results."""
 
     async def settled(self, within: float) -> bool:
-        """Wait until all clusters are read, or for `within` seconds."""
+        """Wait up to `within` seconds for all clusters to be read, and return whether they were."""
 
     async def investigate(self, within: float) -> None:
-        """Read more about the problems of the clusters."""
+        """Collect additional evidence about problems in the clusters."""
 
 
 async def probe_for_ever(watching: CheckedClusters, every: float) -> None:
-    """Check all networks in parallel, in rounds with a pause of `every` seconds."""
+    """Check all networks in parallel, forever, pausing for `every` seconds between rounds."""
     await watching.settled(5.0)
     while True:
         await gather_or_stop(*(probe_once(watching, network) for network in watching.running_networks()))
@@ -116,7 +117,7 @@ async def probe_for_ever(watching: CheckedClusters, every: float) -> None:
 
 
 async def ask_nodes_for_ever(watching: CheckedClusters) -> None:
-    """Ask all nodes every few seconds."""
+    """Query all nodes every few seconds, forever."""
     await watching.settled(5.0)
     healthy: set[str] = set()
     for number in count():
@@ -124,7 +125,7 @@ async def ask_nodes_for_ever(watching: CheckedClusters) -> None:
         quiet = healthy if number % _RELAY_ROUNDS else set()
         healths = await gather_or_stop(*(ask_nodes_once(watching, name, relays=name not in quiet) for name in names))
         healthy = {name for name, health in zip(names, healths, strict=True) if not health.reason}
-        await asyncio.sleep(_ASK_AGAIN)
+        await asyncio.sleep(_NODE_QUERY_INTERVAL)
 
 
 def _list_clients(watching: CheckedClusters, network: str) -> dict[str, KubeClient]:
@@ -133,7 +134,7 @@ def _list_clients(watching: CheckedClusters, network: str) -> dict[str, KubeClie
 
 
 async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: bool = True) -> Health:
-    """Ask the nodes of a network, and return its health with their answers."""
+    """Query a network's nodes, store their responses, and return the network's health."""
     snapshot = watching.now()
     facts = watching.describe(network)
     earlier = watching.nodes.get(network, NO_ANSWERS)
@@ -141,7 +142,8 @@ async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: boo
     snapshot = replace(snapshot, checks=(), answers=nodes.answers, ledgers=nodes.figures)
     if needs_listed_voters(judge_health(snapshot, facts)) and (voters := await _read_voters(watching, network)):
         watching.voters[network] = voters
-        snapshot, facts = replace(snapshot), replace(facts, voters=voters)  # the copy has no cached verdict
+        facts = replace(facts, voters=voters)
+        snapshot = replace(snapshot)  # copy the snapshot to drop its cached verdict
     else:
         watching.voters.pop(network, None)
     watching.nodes[network] = nodes
@@ -152,7 +154,7 @@ async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: boo
 
 
 async def _measure_broken_paths(watching: CheckedClusters, network: str) -> bool:
-    """Measure the pods on broken paths in a network's clusters. Return whether there are any."""
+    """Collect measurements for the pods on broken network paths, and return whether there are any such pods."""
     pods = list_all_path_pods(watching.now())
     feeds = filter(None, (watching.cluster_of(network, cluster) for cluster in watching.names(network)))
     await gather_or_stop(*(feed.measure([one for one in pods if one.cluster.cluster == feed.name]) for feed in feeds))
@@ -160,7 +162,7 @@ async def _measure_broken_paths(watching: CheckedClusters, network: str) -> bool
 
 
 async def _recount_requests(watching: CheckedClusters, network: str, health: Health) -> bool:
-    """Add what clients meet now to the answers of `ask_nodes_once`. Return whether their requests show no fault."""
+    """Refresh the client request counts that `ask_nodes_once` stored, and return whether the requests show no failures."""
     if not any(state.requests for state in health.nodes):
         return True
     nodes = watching.nodes.get(network, NO_ANSWERS)
@@ -175,17 +177,21 @@ async def _recount_requests(watching: CheckedClusters, network: str, health: Hea
 
 async def _read_voters(watching: CheckedClusters, name: str) -> tuple[ListedVoters, ...]:
     network = next((one for one in watching.running_networks() if one.name == name), None)
-    if network is None or (past := read_past(network, watching.founding(name))) is None:
+    if network is None:
+        return ()
+    past = read_past(network, watching.founding(name))
+    if past is None:
         return ()
     try:
-        plan, clusters = watching.planner(network, past), await open_own_clusters(watching, network)
+        plan = watching.planner(network, past)
+        clusters = await open_own_clusters(watching, network)
     except (ApiError, BevelError):
         return ()
     return await read_listed_voters(network, plan, past, clusters)
 
 
 async def open_own_clusters(watching: CheckedClusters, network: Network) -> dict[str, ConnectedCluster]:
-    """Return the clusters of this operator that respond, over the connections of the watch. Raises ApiError."""
+    """Return the managed clusters that are responding, reusing the watch's connections. Raises ApiError."""
     clusters = {}
     for name in {organization.cluster for organization in network.organizations if organization.managed}:
         feed = watching.cluster_of(network.name, name)
@@ -195,39 +201,43 @@ async def open_own_clusters(watching: CheckedClusters, network: Network) -> dict
 
 
 async def examine_once(watching: CheckedClusters, network: Network) -> bool:
-    """Ask the nodes and run the checks, without waiting for what the nodes have already told. Return whether all is well.
+    """Query the nodes and run the checks once, and return whether the network is healthy.
 
-    A program that hangs lets both wait for the same timeout.
+    The checks do not wait for a new block if the nodes' responses make that unnecessary. The queries and checks run
+    concurrently, so that a hung process costs only one timeout.
     """
     async with contextlib.AsyncExitStack() as stack:
-        (asking,) = await stack.enter_async_context(run_tasks(ask_nodes_once(watching, network.name)))
-        await asyncio.wait([asking], timeout=1.0)
-        is_quick = asking.done() and _needs_no_block(asking.result())
+        (query_task,) = await stack.enter_async_context(run_tasks(ask_nodes_once(watching, network.name)))
+        await asyncio.wait([query_task], timeout=1.0)
+        is_quick = query_task.done() and _needs_no_block(query_task.result())
         checking = await stack.enter_async_context(run_tasks(probe_once(watching, network, is_quick=is_quick)))
         limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
-        health = await asking
-        # the answers were late, but they save the wait for a block
+        health = await query_task
+        # the responses came late, but restarting the checks still avoids waiting for a block
         if _needs_no_block(health) and not is_quick and checking[0].cancel():
             await asyncio.wait(checking)
             checking.append(asyncio.ensure_future(probe_once(watching, network, is_quick=True)))
-        are_requests_well = await _recount_requests(watching, network.name, health)
-        # the checks would wait for blocks that cannot come, or for a dead machine
+        are_requests_succeeding = await _recount_requests(watching, network.name, health)
+        # limit the wait, because the checks would be waiting for blocks that cannot arrive or for a dead machine
         is_explained = health.stopped or health.is_split or any(state.state == "down" for state in health.nodes)
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(limit if is_explained else None):
                 await checking[-1]
     has_failed_check = any(result.status == "failed" for result in watching.now().checks)
-    return _has_current_nodes(health) and are_requests_well and not has_failed_check
+    return _has_current_nodes(health) and are_requests_succeeding and not has_failed_check
 
 
 def _needs_no_block(health: Health) -> bool:
-    """Whether the nodes have told what a wait for a block would show. New checks of a hung node would cost another timeout."""
+    """Return whether the nodes' responses already show what waiting for a new block would reveal.
+
+    This is false if a node is hung, because checking it again would cost another timeout.
+    """
     has_hung_node = any(state.silent_programs or state.is_unreachable for state in health.nodes)
     return _has_current_nodes(health) or (bool(health.culprits or health.is_split) and not has_hung_node)
 
 
 def _has_current_nodes(health: Health) -> bool:
-    """Whether every node has told its own state, and none is alone or lacks blocks."""
+    """Return whether every node has reported its state, has peers, and is at most one block behind."""
     for figures in (figures for state in health.nodes for figures in state.figures):
         is_alone = figures.peers == 0 and not figures.channel
         if is_alone or health.channels[figures.channel].count_missing_blocks(figures) > 1:
@@ -236,9 +246,10 @@ def _has_current_nodes(health: Health) -> bool:
 
 
 async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: bool = False) -> None:
-    """Run all checks of a network's managed clusters once, and then the summary that shows whether the ledger works.
+    """Run all checks once on a network's managed clusters, then add a summary of whether the ledger works.
 
-    Clusters that do not respond are left out. `is_quick` omits the waits for new blocks, which the nodes' own answers replace.
+    Unresponsive clusters are skipped. With `is_quick`, the checks rely on the nodes' responses instead of waiting for
+    new blocks.
     """
     try:
         plan = watching.planner(network, read_past(network, watching.founding(network.name)))
@@ -264,19 +275,19 @@ async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: b
                 rounds.answered(result)
             rounds.endpoints[step.cluster] = located_step.endpoints
         except (ApiError, BevelError):
-            pass  # the diagnosis reports clusters that cannot be used
-        finally:  # a round that is cut short keeps its results
+            pass  # the diagnosis already reports unusable clusters
+        finally:  # keep the results even if the round is interrupted
             watching.checks.put(network.name, step.cluster, began, _rename_clusters(results.values(), names))
         _store_figures(watching, network.name, step, results.values())
 
     await gather_or_stop(*(check_cluster(step) for step in plan.steps if isinstance(step, CheckStep)))
     if rounds.endpoints:
-        watching.checks.put(network.name, "", start, _rename_clusters(_sum_up(network.name, reach, rounds), names))
+        watching.checks.put(network.name, "", start, _rename_clusters(_summarize(network.name, reach, rounds), names))
         watching.touch()
 
 
-def _sum_up(network: str, reach: LiveReachability, rounds: CheckRounds) -> list[CheckResult]:
-    """The comparisons between the clusters, and what all checks add up to."""
+def _summarize(network: str, reach: LiveReachability, rounds: CheckRounds) -> list[CheckResult]:
+    """Return the results of the cross-cluster comparisons, followed by an overall result for the ledger."""
     compared = [result for cluster in sorted(rounds.endpoints) for result in reach.agreement(cluster, rounds)]
     for result in compared:
         rounds.add_result(result)
@@ -289,7 +300,7 @@ def _sum_up(network: str, reach: LiveReachability, rounds: CheckRounds) -> list[
 
 
 def _rename_clusters(results: Iterable[CheckResult], names: Mapping[str, str]) -> tuple[CheckResult, ...]:
-    """Return the results with the snapshot's names of the clusters."""
+    """Return the results with cluster names translated to those used in the snapshot."""
 
     def rename(result: CheckResult) -> CheckResult:
         cluster, vantage = (names.get(name, name) for name in (result.cluster, result.vantage))
@@ -299,7 +310,7 @@ def _rename_clusters(results: Iterable[CheckResult], names: Mapping[str, str]) -
 
 
 def _store_figures(watching: CheckedClusters, network: str, step: CheckStep, results: Iterable[CheckResult]) -> None:
-    """Store what the nodes of a cluster have reported, with the seconds for which each height has been unchanged."""
+    """Store the figures reported by a cluster's nodes, including how long each block height has been unchanged."""
     key = f"{network}/{step.cluster}"
     now = time.time()
     cluster = watching.names(network).get(step.cluster, step.cluster)

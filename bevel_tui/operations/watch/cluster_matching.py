@@ -1,7 +1,8 @@
-"""Which observed cluster is which cluster of a network. Pure.
+"""Match the observed clusters to the clusters of a network. Does no I/O.
 
-A cluster is known by the uid of its namespace ``kube-system``. A context is only a way to it: each person names contexts
-as they like, several may lead to one cluster, and different kubeconfigs may use one name for different clusters.
+A cluster is identified by the UID of its ``kube-system`` namespace. Context names are not reliable: users choose them
+freely, several contexts can point to one cluster, and different kubeconfigs can use the same name for different
+clusters.
 """
 
 from __future__ import annotations
@@ -19,10 +20,10 @@ from bevel_tui.records.snapshot import Access
 
 
 class WatchedCluster(Protocol):
-    """A way to a cluster, and what is known about the cluster.
+    """A kubeconfig context, and what is known about the cluster it points to.
 
-    `roles` are its names in the networks that it is a member of. `limits` is the number of kinds that may not be
-    read.
+    `roles` maps each network that the cluster belongs to onto the cluster's name in that network. `limits` is the
+    number of kinds that the user may not read.
     """
 
     way: ContextChoice
@@ -36,22 +37,28 @@ Seen = TypeVar("Seen", bound=WatchedCluster)
 
 @dataclass(frozen=True, slots=True)
 class WatchedNetwork:
-    """The clusters whose records describe a network, and the `conflict` if the user has named one that is no member."""
+    """The clusters that hold a network's records.
+
+    `conflict` is set if the user specified a cluster that is not a member.
+    """
 
     sites: Mapping[ContextChoice, NetworkSite]
     conflict: BevelError | None = None
 
     def choose_history(self) -> StoredHistory:
-        """Return the records to show: the last ones that a deployment has changed. `sites` must not be empty."""
+        """Return the records to display, preferring the last site that a deployment wrote to.
+
+        `sites` must not be empty.
+        """
         newest_first = reversed(list(self.sites.values()))
         return max(newest_first, key=lambda site: (site.is_deployed, bool(site.history.inventory))).history
 
 
 def place_preset(sites: Mapping[ContextChoice, NetworkSite], ways: Mapping[str, ContextChoice]) -> WatchedNetwork:
-    """Return the sites that count for a preset whose clusters have these `ways`."""
+    """Return the sites that belong to a preset's network. `ways` maps the preset's cluster names to their contexts."""
     placement = resolve_placement({name: sites[way] for name, way in ways.items() if way in sites})
     counted = {way for name, way in ways.items() if name not in placement.ignored}
-    # a cluster that is being added looks dropped until the others have been read again
+    # a cluster that is being added looks as if it was removed, until the other clusters are read again
     former = placement.select(Standing.RETIRED, Standing.DISPUTED)
     conflict = explain_outsiders((placement.standings[name] for name in former), sites.values())
     return WatchedNetwork({way: site for way, site in sites.items() if way in counted}, conflict)
@@ -60,9 +67,10 @@ def place_preset(sites: Mapping[ContextChoice, NetworkSite], ways: Mapping[str, 
 def place_found_network(
     sites: Mapping[ContextChoice, NetworkSite], named_ways: Collection[ContextChoice]
 ) -> WatchedNetwork:
-    """Return the sites that count for a network that was found in the clusters. `named_ways` are those of ``--context``.
+    """Return the sites that belong to a network discovered in the clusters. `named_ways` are the contexts passed to
+    ``--context``.
 
-    A watch has room for one network of each name, so of several it takes the one with the first context.
+    A watch can only track one network per name, so if several share a name, the one with the first context is used.
     """
     ordered = sorted(sites, key=lambda way: way.context)
     named = [sites[way] for way in ordered if way in named_ways]
@@ -76,11 +84,11 @@ def place_found_network(
 def match_clusters(
     network: str, ways: Mapping[str, ContextChoice], clusters: Sequence[Seen], *, certain: bool
 ) -> dict[str, Seen]:
-    """Return the observed clusters of a network by their names in it.
+    """Return a network's observed clusters, keyed by their names in the network.
 
-    `ways` are the contexts that the network's preset or inventory names. They are `certain` if the user wrote them. The
-    contexts of an inventory are those of the person who deployed it. Therefore, a cluster's own inventory decides, and
-    such a context counts only for a cluster without one.
+    `ways` are the contexts listed in the network's preset or inventory, and `certain` is true if the user wrote them.
+    An inventory lists the contexts of whoever deployed the network, so those are only a fallback for clusters that
+    cannot be matched by their own inventory.
     """
     by_way = {cluster.way: cluster for cluster in clusters}
     if certain:
@@ -95,7 +103,10 @@ def match_clusters(
 
 
 def _match_by_inventory(network: str, ways: Mapping[str, ContextChoice], clusters: Sequence[Seen]) -> dict[str, Seen]:
-    """Of several ways to one cluster, take the one that works and has the most rights."""
+    """Match clusters by their inventories.
+
+    If several contexts point to one cluster, prefer the working one with the most permissions.
+    """
     matches = {}
     for name, way in ways.items():
         same = [cluster for cluster in clusters if cluster.roles.get(network) == name]
@@ -105,7 +116,9 @@ def _match_by_inventory(network: str, ways: Mapping[str, ContextChoice], cluster
 
 
 def snapshot_names(networks: Iterable[Mapping[str, Seen]], clusters: Sequence[Seen]) -> dict[ContextChoice, str]:
-    """Return a unique name for each way: the name in the first network that uses it, else its context."""
+    """Return a unique cluster name for each context: its name in the first network that uses it, or else the context
+    name.
+    """
     names: dict[ContextChoice, str] = {}
     for roles in networks:
         for name, cluster in roles.items():

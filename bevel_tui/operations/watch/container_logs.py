@@ -1,4 +1,4 @@
-"""Read the logs of failed and of running containers for a snapshot."""
+"""Read the logs of failed and running containers for a snapshot."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.tasks import gather_or_stop
 
 AT_ONCE = 6
-#: seconds for one log. The API server waits much longer for the kubelet of a dead machine
+#: timeout in seconds for one log; the API server would wait much longer for the kubelet of a dead machine
 _TIMEOUT_SECONDS = 4.0
-#: number of lines for a crash in which Go prints the stacks of all goroutines
+#: number of lines to read after a Go crash, which dumps the stacks of all goroutines
 _LONG_TAIL = 5000
 
 
 class LogRequest(NamedTuple):
-    """The log of a container. `is_previous`: that of its run before the last restart."""
+    """A request for a container's log. `is_previous` selects the log from before the last restart."""
 
     pod: Pod
     container: str
@@ -31,27 +31,29 @@ class LogRequest(NamedTuple):
 
     @property
     def place(self) -> tuple[str, str, str]:
-        """The names of the namespace, the pod and the container."""
+        """The namespace, pod and container names."""
         return str(self.pod.namespace), self.pod.name, self.container
 
     @property
     def key(self) -> str:
-        """The key in the logs of a snapshot."""
+        """The key under which a snapshot stores this log."""
         return "/".join(self.place)
 
 
 def list_running_containers(*pods: Pod) -> list[LogRequest]:
-    """The containers that run and are ready."""
+    """Return a log request for each container that is running and ready."""
     return [LogRequest(pod, one.name) for pod in pods for one in pod.all_statuses if one.is_ready and is_running(one)]
 
 
 def is_running(status: ContainerStatus) -> bool:
-    """Whether a container runs. The details of that state can be empty."""
+    """Return whether a container is running, even if the details of its `running` state are empty."""
     return status.value("state", "running") is not None
 
 
 async def read_tail(client: KubeClient, request: LogRequest) -> tuple[str, ...] | None:
-    """Read the end of a failed container's log, including the error above a long stack dump. None if it is unavailable."""
+    """Return the end of a failed container's log, including the error above a long stack dump, or None if it is
+    unavailable.
+    """
     lines = await client.find_logs(*request.place, previous=request.is_previous, tail=TAIL)
     if lines is None:
         return None
@@ -63,23 +65,23 @@ async def read_tail(client: KubeClient, request: LogRequest) -> tuple[str, ...] 
 async def read_logs(
     requests: Sequence[LogRequest], read: Callable[[LogRequest], Awaitable[tuple[str, ...] | None]]
 ) -> dict[str, tuple[str, ...]]:
-    """Read a few logs at a time, and return them by their keys. Those that are unavailable are left out.
+    """Read the requested logs, a few at a time, and return them by key. Unavailable logs are omitted.
 
-    After a timeout, the other logs on that machine are skipped.
+    After a timeout, the remaining logs on the same machine are skipped.
     """
     limit = asyncio.Semaphore(AT_ONCE)
     logs: dict[str, tuple[str, ...]] = {}
-    silent_machines: set[str] = set()
+    unresponsive_machines: set[str] = set()
 
     async def read_one(request: LogRequest) -> None:
         machine = request.pod.pod_spec.node_name
         async with limit:
             try:
                 async with asyncio.timeout(_TIMEOUT_SECONDS):
-                    if machine not in silent_machines and (lines := await read(request)) is not None:
+                    if machine not in unresponsive_machines and (lines := await read(request)) is not None:
                         logs[request.key] = lines
             except TimeoutError:
-                silent_machines.add(machine)
+                unresponsive_machines.add(machine)
             except ApiError:
                 pass  # logs are optional evidence
 
@@ -88,11 +90,12 @@ async def read_logs(
 
 
 class ContainerLogs:
-    """Last log lines of containers that failed, read once per restart. Lines of deleted pods are kept for a while."""
+    """The last log lines of failed containers, read once per restart. Logs of deleted pods are kept for a while."""
 
     def __init__(self) -> None:
         self.lines: dict[str, tuple[str, ...]] = {}
-        #: uid, container, restart count, and state: running but not ready, ended, or restarted since
+        #: the runs already read, as (pod UID, container, restart count, state); the state is "running" (but not ready),
+        #: "ended" or "restarted"
         self._read: set[tuple[str, str, int, str]] = set()
 
     def _list_unread(self, pod: Pod) -> Iterator[tuple[LogRequest, tuple[str, str, int, str]]]:
@@ -108,15 +111,17 @@ class ContainerLogs:
                 yield LogRequest(pod, status.name, is_previous=state == "restarted", is_running=state == "running"), run
 
     async def read(self, client: KubeClient, pods: Iterable[Pod]) -> bool:
-        """Read the unread logs, and those that were unavailable before. Return True if any could be read."""
+        """Read any new logs and retry those that were unavailable. Return whether any log was read."""
         unread = [pair for pod in pods for pair in self._list_unread(pod)]
         runs = {request.key: run for request, run in unread}
 
         async def keep_tail(request: LogRequest) -> tuple[str, ...] | None:
             lines = await read_tail(client, request)
-            if not lines and not request.is_running:  # a restart since the pod was listed moves the log
+            if (
+                not lines and not request.is_running
+            ):  # the container may have restarted since the pod was listed, which moves the log
                 lines = await read_tail(client, request._replace(is_previous=not request.is_previous)) or lines
-            if lines is not None:  # at once, because the caller may be cancelled
+            if lines is not None:  # store the lines right away, because the caller may be cancelled
                 self._read.add(runs[request.key])
                 self.lines[request.key] = lines or self.lines.get(request.key, ())
             return lines
@@ -125,10 +130,10 @@ class ContainerLogs:
 
 
 class RunningLogs:
-    """Recent log lines of running components. Some problems only appear there.
+    """Recent log lines of running components, for detecting problems that only show up in logs.
 
-    At most `CONTAINERS` containers are read, `LINES` lines and `BYTES` bytes of each, at intervals of at least `EVERY`
-    seconds.
+    At most once every `EVERY` seconds, it reads up to `LINES` lines and `BYTES` bytes from each of up to `CONTAINERS`
+    containers.
     """
 
     EVERY = 60.0
@@ -142,7 +147,7 @@ class RunningLogs:
         self._due = 0.0
 
     async def read(self, client: KubeClient, pods: Iterable[Pod]) -> bool:
-        """Read the logs again if the interval has passed. Return True if the lines have changed. Errors are ignored."""
+        """Reread the logs if the interval has elapsed, and return whether they changed. Errors are ignored."""
         if time.monotonic() < self._due:
             return False
         self._due = time.monotonic() + self.EVERY

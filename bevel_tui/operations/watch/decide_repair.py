@@ -1,7 +1,7 @@
-"""Whether a confirmed repair may still be made. Pure.
+"""Decide whether a repair that the user confirmed is still valid. Does no I/O.
 
-The user has confirmed what an earlier snapshot showed. Since then, the object may have been replaced, and the context may
-lead to another cluster. The uid of the object tells both.
+The user confirmed it based on an earlier snapshot. Since then, the object may have been replaced, or the context may
+point to a different cluster. Comparing the object's UID detects both.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from bevel_tui.records.objects import (
 from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.steps import ObjectRef
 
-#: the kinds of objects that decide who reaches a node
+#: the kinds of objects that control who can reach a node
 _ACCESS_KINDS = frozenset(
     {"Service", "Ingress", "Mapping", "TCPMapping", "Host", "HTTPRoute", "TLSRoute", "TCPRoute", "NetworkPolicy"}
 )
@@ -35,7 +35,7 @@ _ACCESS_KINDS = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class RevisionObjects(Question[tuple[Object, ...]]):
-    """The objects in the Secret with a record of Helm."""
+    """A query for the objects in a Helm revision, which are stored in the given Secret."""
 
     cluster: str
     namespace: str
@@ -44,16 +44,21 @@ class RevisionObjects(Question[tuple[Object, ...]]):
 
 @dataclass(frozen=True, slots=True)
 class RepairProposal:
-    """`objects` are the pod or the Job, or the objects of the revision that Helm applies."""
+    """An approved repair. `objects` holds the pod or Job to replace, or the objects of the revision that Helm will
+    apply.
+    """
 
     objects: tuple[Object, ...]
     permit: Permit = field(default_factory=Permit)
-    #: the revision that Helm applies again if the rollback fails
+    #: the revision to restore if the rollback fails
     deployed_revision: int | None = None
 
 
 def decide_repair(action: Action, running: Running) -> RepairProposal:
-    """Decide a restart-pod, rerun-job, rollback or put-back. Raises ProblemError for a refusal, and BevelError."""
+    """Validate and plan a restart-pod, rerun-job, rollback or put-back action.
+
+    Raises ProblemError if the repair is refused, or BevelError.
+    """
     if action.kind in {"rollback", "put-back"}:
         return _decide_rollback(action, running)
     api_version, kind = ("v1", "Pod") if action.kind == "restart-pod" else ("batch/v1", "Job")
@@ -82,11 +87,13 @@ def _decide_rollback(action: Action, running: Running) -> RepairProposal:
     effects = [describe_helm_rollback(action.name, present, earlier)]
     is_opened = deployed is not None and deployed.is_closed and not target.is_closed
     if is_opened or _describe_access(complete) != _describe_access(earlier):
-        effects.append(_describe_undoing(action.name, "change who can reach the nodes"))
-    # the release may belong to no network, so each platform looks for its own rules in the objects
-    judges = filter(None, (getattr(each.history(), "undoes_rules", None) for each in PLATFORMS.values()))
-    if any(undoes_rules(complete, present, earlier, namespace.secrets) for undoes_rules in judges):
-        effects.append(_describe_undoing(action.name, "start the node with other rules than its chain has"))
+        effects.append(_describe_rollback_effect(action.name, "change who can reach the nodes"))
+    # the release may not belong to a known network, so let every platform check the objects for its chain rules
+    rule_checks = filter(None, (getattr(each.history(), "undoes_rules", None) for each in PLATFORMS.values()))
+    if any(undoes_rules(complete, present, earlier, namespace.secrets) for undoes_rules in rule_checks):
+        effects.append(
+            _describe_rollback_effect(action.name, "start the node with different rules than its chain uses")
+        )
     return RepairProposal(earlier, _issue_permit(effects), deployed.revision if deployed else None)
 
 
@@ -97,13 +104,16 @@ def _issue_permit(effects: list[Effect]) -> Permit:
         raise ProblemError(Problem(" ".join((error.message, *error.details)), error.remedy)) from None
 
 
-def _describe_undoing(release: str, outcome: str) -> Effect:
+def _describe_rollback_effect(release: str, outcome: str) -> Effect:
     subject = f"release {release}"
     return Effect(action="roll-back", subject=subject, facts=Fact.OTHER_CONTENT, words={"outcome": outcome})
 
 
 def _describe_access(objects: Iterable[Object]) -> dict[ObjectRef, object]:
-    """Return the routes, Services and policies, and the containers of each node, among which are its proxies and filters."""
+    """Return the settings that control access to nodes: routes, Services, policies, and each node's container names.
+
+    The containers matter because they include proxies and filters.
+    """
     access: dict[ObjectRef, object] = {}
     for obj in map(Workload, objects):
         if obj.kind in _ACCESS_KINDS:
@@ -119,7 +129,10 @@ def _require_same_object(action: Action, obj: Object | None, name: str) -> None:
 
 
 def describe_helm_rollback(release: str, present: Iterable[Object], earlier: Iterable[Object]) -> Effect:
-    """Return Helm's rollback of a release, whose only step is its name. The objects are those of the two revisions."""
+    """Return the effect of rolling a release back from the objects in `present` to those in `earlier`.
+
+    The effect uses the release name as its only step.
+    """
     kept_data = {obj.ref: obj.data for obj in map(KubeObject, earlier) if is_irreplaceable(obj)}
     irreplaceable = (obj for obj in map(KubeObject, present) if is_irreplaceable(obj))
     lost_objects = [f"{obj.kind} {obj.name}" for obj in irreplaceable if kept_data.get(obj.ref) != obj.data]
@@ -127,7 +140,9 @@ def describe_helm_rollback(release: str, present: Iterable[Object], earlier: Ite
 
 
 def find_network(action: Action, running: Running) -> Network | None:
-    """The network of the action as its cluster stores it, with the contexts of the snapshot. None without an inventory."""
+    """Return the action's network as stored in its cluster, using the snapshot's contexts, or None if there is no
+    inventory.
+    """
     network = stored_records.find_applied_network(running.network, [running.records_in(action.cluster)])
     if network is None:
         return None

@@ -1,8 +1,8 @@
-"""Evidence that is only read if a cluster has problems: the programs that should have acted, objects that belong to what does
-not work, and the warnings and errors in the logs of both.
+"""Collect extra evidence when a cluster has problems.
 
-A healthy cluster costs nothing here, except for reading the Kustomizations of Flux. A problem costs a few requests, in any
-namespace. Their errors are ignored, because all of this is optional evidence.
+This covers the controllers that should have acted, the objects related to the failure, and the warnings and errors in
+their logs. For a healthy cluster, only the Flux Kustomizations are read. Each problem adds a few requests, which can be
+in any namespace. Errors are ignored, because all of this evidence is optional.
 """
 
 from __future__ import annotations
@@ -56,21 +56,21 @@ class Evidence:
 
     def add_objects(self, objects: Mapping[str, Sequence[Object]]) -> None:
         """Add objects, by kind."""
-        for kind, several in objects.items():
-            if several:
-                self.objects[kind] = (*self.objects.get(kind, ()), *(KubeObject(obj).json for obj in several))
+        for kind, kind_objects in objects.items():
+            if kind_objects:
+                self.objects[kind] = (*self.objects.get(kind, ()), *(KubeObject(obj).json for obj in kind_objects))
 
     def merge_objects(self, objects: Mapping[str, tuple[Object, ...]]) -> dict[str, tuple[Object, ...]]:
-        """Return the objects of a snapshot with those that only this evidence has."""
+        """Return the snapshot's objects plus any that are only in this evidence."""
         merged = dict(objects)
-        for kind, several in self.objects.items():
+        for kind, kind_objects in self.objects.items():
             known = {(obj.namespace, obj.name) for obj in map(KubeObject, objects.get(kind, ()))}
-            new_objects = (obj.json for obj in map(KubeObject, several) if (obj.namespace, obj.name) not in known)
+            new_objects = (obj.json for obj in map(KubeObject, kind_objects) if (obj.namespace, obj.name) not in known)
             merged[kind] = (*merged.get(kind, ()), *new_objects)
         return merged
 
     def merge_logs(self, logs: Mapping[str, tuple[str, ...]]) -> dict[str, tuple[str, ...]]:
-        """Return the log lines of a snapshot, each followed by the complaints of the same container."""
+        """Return the snapshot's logs, with this evidence's warnings and errors appended for each container."""
         merged = dict(logs)
         for key, lines in self.logs.items():
             merged[key] = tuple(dict.fromkeys((*merged.get(key, ()), *lines)))
@@ -80,8 +80,10 @@ class Evidence:
 async def investigate(
     client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
 ) -> Evidence:
-    """Read the evidence for the findings of a cluster. `suspects` are running pods behind addresses or ledgers with a
-    problem."""
+    """Collect the evidence for a cluster's findings.
+
+    `suspects` are the running pods behind a failing address or ledger.
+    """
     reader = LogReader(client, snapshot)
     evidence = Evidence(logs=await read_overdue_logs(reader, snapshot))
     related = await read_related_objects(client, snapshot, findings, suspects)
@@ -91,7 +93,7 @@ async def investigate(
         *find_traffic_waits(findings, suspects),
     )
     programs, backends = await gather_or_stop(
-        _read_programs(client, snapshot, waits), _read_backends(client, snapshot, findings)
+        _read_controllers(client, snapshot, waits), _read_backends(client, snapshot, findings)
     )
     for objects in (related, programs, backends):
         evidence.add_objects(objects)
@@ -104,10 +106,12 @@ async def investigate(
     return evidence
 
 
-async def _read_programs(
+async def _read_controllers(
     client: KubeClient, snapshot: ClusterSnapshot, waits: tuple[Wait, ...]
 ) -> dict[str, tuple[Object, ...]]:
-    """Return the workloads and pods of the programs for which objects wait, and an object of kind `ACTOR` for each program."""
+    """Return the workloads and pods of the controllers that objects are waiting for, plus an `ACTOR` object per
+    controller.
+    """
     workloads = await _list_workloads(client, waits) if waits else None
     if workloads is None:
         return {}
@@ -123,7 +127,7 @@ async def _read_programs(
         chosen |= {key: workloads[key] for key in program_keys}
         if wait.role not in NODE_AGENTS:
             central_keys.update(program_keys)
-    pods = await _read_program_pods(client, snapshot, waits, chosen, central_keys)
+    pods = await _read_controller_pods(client, snapshot, waits, chosen, central_keys)
     objects: dict[str, tuple[Object, ...]] = {ACTOR: tuple(actors), "Pod": pods}
     for kind in PROGRAMS:
         objects[kind] = tuple(reduce_object(dict(chosen[key])) for key in chosen if key.startswith(f"{kind}/"))
@@ -131,7 +135,7 @@ async def _read_programs(
 
 
 async def _list_workloads(client: KubeClient, waits: tuple[Wait, ...]) -> dict[str, Workload] | None:
-    """The candidates for programs by their keys. None without the right to list workloads in all namespaces."""
+    """Return the workloads that could be controllers, by key, or None if they cannot be listed in all namespaces."""
     try:
         lists = await gather_or_stop(*(client.list(API_VERSION[kind], kind) for kind in PROGRAMS))
     except ApiError:
@@ -142,14 +146,14 @@ async def _list_workloads(client: KubeClient, waits: tuple[Wait, ...]) -> dict[s
     return {f"{kind}/{obj.namespace}/{obj.name}": obj for kind in by_kind for obj in map(Workload, by_kind[kind])}
 
 
-async def _read_program_pods(
+async def _read_controller_pods(
     client: KubeClient,
     snapshot: ClusterSnapshot,
     waits: tuple[Wait, ...],
     programs: Mapping[str, Workload],
     central_keys: set[str],
 ) -> tuple[Pod, ...]:
-    """All pods of the central programs. The others are agents, which have a pod on each node."""
+    """Return all pods of the central controllers, plus the relevant pods of agents that run on every Kubernetes node."""
     candidates = await _list_pods(client, (program.namespace for program in programs.values()))
     central_pods = _select_pods(candidates, [programs[key] for key in central_keys])
     agent_pods = _select_pods(candidates, [programs[key] for key in programs.keys() - central_keys])
@@ -157,7 +161,10 @@ async def _read_program_pods(
 
 
 def _select_agents(snapshot: ClusterSnapshot, waits: tuple[Wait, ...], agent_pods: tuple[Pod, ...]) -> tuple[Pod, ...]:
-    """The pods of DaemonSets on the nodes of the pods that wait for them, if they are not ready or may log about a subject."""
+    """Return the agent pods that run on the same Kubernetes node as a waiting pod.
+
+    An agent pod is only included if it is not ready, or if its log may mention the subject of the wait.
+    """
     has_subject_by_node: dict[str, bool] = {}
     for wait in waits:
         if wait.role in NODE_AGENTS:
@@ -168,13 +175,13 @@ def _select_agents(snapshot: ClusterSnapshot, waits: tuple[Wait, ...], agent_pod
 
 
 async def _list_pods(client: KubeClient, places: Iterable[str | None]) -> list[Pod]:
-    """Return the pods in namespaces, with one request for each namespace."""
+    """Return the pods in the given namespaces, using one request per namespace."""
     lists = [await list_objects(client, "v1", "Pod", place) for place in dict.fromkeys(places)]
     return [Pod(reduce_object(pod)) for pods in lists for pod in pods]
 
 
 def _select_pods(candidates: Iterable[Pod], workloads: Sequence[Workload]) -> tuple[Pod, ...]:
-    """The pods that workloads select, and the failed helper pods in their namespaces."""
+    """Return the pods that belong to the workloads, and any failed helper pods in the same namespaces."""
     pods = []
     for pod in candidates:
         neighbours = [workload for workload in workloads if workload.namespace == pod.namespace]
@@ -186,7 +193,10 @@ def _select_pods(candidates: Iterable[Pod], workloads: Sequence[Workload]) -> tu
 async def _read_backends(
     client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]
 ) -> dict[str, tuple[Object, ...]]:
-    """Return the pods behind suspect Services of other namespaces. For a Service without pods, return its Deployments, which say why."""
+    """Return the pods behind suspect Services in namespaces that are not watched.
+
+    If a Service has no pods, return its Deployments instead, because they show the reason.
+    """
     pods: list[Pod] = []
     deployments: list[Object] = []
     for place, name in _list_suspect_services(snapshot, findings):
@@ -202,7 +212,9 @@ async def _read_backends(
 
 
 def _list_suspect_services(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> list[list[str]]:
-    """Namespace and name of the Services that findings blame or that failing clients name, such as those of webhooks or of Vault."""
+    """Return the namespace and name of each Service that a finding blames or a failing client mentions, such as a
+    webhook or Vault.
+    """
     keys = [key for finding in findings for key in finding.blames if key.startswith("Service/")]
     for finding in findings:
         if is_failing_client(finding) or is_failed_webhook_call(finding):
@@ -211,9 +223,9 @@ def _list_suspect_services(snapshot: ClusterSnapshot, findings: tuple[Finding, .
 
 
 async def _read_events(client: KubeClient, snapshot: ClusterSnapshot, pods: tuple[Pod, ...]) -> list[KubeEvent]:
-    """Return the events about pods that are not ready, if the snapshot does not have those of their namespaces.
+    """Return the events for pods that are not ready, in namespaces that the snapshot does not cover.
 
-    Warnings are not enough: restarts after failed probes and the answers of autoscalers have the type Normal.
+    Normal events are included, because restarts after failed probes and autoscaler decisions have that type.
     """
     unready_pods = {(pod.namespace, pod.name) for pod in pods if not has_ready_containers(pod)}
     pod_events = []

@@ -1,6 +1,6 @@
-"""The failure of the last deployment that ran on this machine, for the diagnosis.
+"""Read the failure of the last deployment on this machine from its journal, for use in the diagnosis.
 
-The journal only explains what is wrong now: if the network is complete, the diagnosis ignores it.
+The journal is only used to explain a current problem, so the diagnosis ignores it if the network is complete.
 """
 
 from __future__ import annotations
@@ -15,25 +15,25 @@ from bevel_tui.records.objects import JsonView
 from bevel_tui.records.text.bounded_parsers import load_json
 from bevel_tui.records.text.text_files import read_lines
 
-#: `CheckResult.id` of the failure of a run; its facts are the network and the step's release
+#: the `CheckResult.id` for a failed run; its facts are the network and the failed step's release
 LAST_RUN = "last-run"
-#: number of journals that are searched, the newest first
-_JOURNALS = 30
+#: how many journals to search, newest first
+_MAX_JOURNALS = 30
 _FAILED = frozenset({"failed", "timed-out", "unusable", "unreachable"})
 _TYPES = ('"type":"run-started"', '"type":"step-finished"', '"type":"run-finished"')
 
 
 def read_last_failure(network: str, clusters: dict[str, str]) -> CheckResult | None:
-    """Return why the last deployment of a network failed. None if it did not fail, or if this machine has no journal of it.
+    """Return the failure of a network's last deployment, or None if it did not fail or this machine has no journal for
+    it.
 
-    `clusters` are the names of the network's clusters in the snapshot.
+    `clusters` maps the network's cluster names to their names in the snapshot.
     """
-    for path in locations.list_journals()[:_JOURNALS]:
+    for path in locations.list_journals()[:_MAX_JOURNALS]:
         unread_events = _parse_events(path)
         started = next(unread_events, JsonView())
-        if (started.get("type"), started.get("network")) != ("run-started", network) or started.get(
-            "command"
-        ) == "check":
+        is_same_network = started.get("type") == "run-started" and started.get("network") == network
+        if not is_same_network or started.get("command") == "check":
             continue
         events = [started, *unread_events]
         if started.get("command") != "deploy" or events[-1].get("outcome") not in _FAILED:
@@ -43,7 +43,7 @@ def read_last_failure(network: str, clusters: dict[str, str]) -> CheckResult | N
 
 
 def _parse_events(path: Path) -> Iterator[JsonView]:
-    """Yield the events that say how a run and its steps ended. Unreadable lines are left out."""
+    """Yield the journal events for the start and end of a run and the end of each step, skipping unreadable lines."""
     try:
         for line in read_lines(path):
             compact_line = line.replace('": "', '":"')
@@ -55,7 +55,7 @@ def _parse_events(path: Path) -> Iterator[JsonView]:
 
 
 def _build_result(network: str, clusters: dict[str, str], events: list[JsonView]) -> CheckResult | None:
-    """Build the result from the first failed step, or from the end of a run that failed before its steps."""
+    """Build the result from the first failed step, or from the run's final event if it failed before any step."""
     started = events[0]
     finished = events[-1]
     failure = next(event for event in events if event.get("outcome") in _FAILED)

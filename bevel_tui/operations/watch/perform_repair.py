@@ -1,7 +1,7 @@
-"""Execute a confirmed repair of one object, after observing and deciding again.
+"""Perform a confirmed repair of one object, after checking it again against the current cluster state.
 
-A repair that restarts a working node of a ledger takes the network's Lease and passes the rule for stopping a node. The others
-take no Lease, because a deployment that holds it may be waiting for this very repair.
+A repair that restarts a working ledger node acquires the network's Lease and must satisfy the rule for stopping nodes.
+Other repairs do not take the Lease, because the deployment that holds it may be waiting for this repair.
 """
 
 from __future__ import annotations
@@ -34,9 +34,10 @@ from bevel_tui.records.steps import ObjectRef
 
 
 async def perform(action: Action, kubeconfig: str | None) -> ActionDone:
-    """Perform a restart-pod, rerun-job, rollback or put-back. Other actions are separate runs.
+    """Perform a restart-pod, rerun-job, rollback or put-back action. Other kinds of action are executed as separate
+    runs.
 
-    Raises BevelError if the cluster cannot be used, or is not the recorded one. Other refusals are in the result.
+    Raises BevelError if the cluster is unusable or is not the recorded one. Other refusals are reported in the result.
     """
     if action.objection:
         return ActionDone(ok=False, message=f"{action.objection} To do it anyway, run: {action.command}")
@@ -61,16 +62,19 @@ async def perform(action: Action, kubeconfig: str | None) -> ActionDone:
 
 
 async def execute(proposal: RepairProposal, access: ConnectedCluster, action: Action) -> ActionDone:
-    """Change the objects of the proposal. Raises ApiError."""
+    """Carry out an approved repair. Raises ApiError."""
     return await _EXECUTORS[action.kind](access, action, proposal)
 
 
 @contextlib.asynccontextmanager
 async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str | None) -> AsyncIterator[None]:
-    """Context in which the action's node may restart. Raises ProblemError if the ledger cannot spare it now."""
+    """Ensure that it is safe to restart the action's node inside the block.
+
+    Raises ProblemError if the ledger needs the node now.
+    """
     network = None
     if action.node and action.network:
-        with contextlib.suppress(Forbidden):  # then only the snapshot has judged the restart
+        with contextlib.suppress(Forbidden):  # without permission, rely on the check that was made against the snapshot
             network = await evaluate_in(access, partial(find_network, action), action.network)
     if network is None:
         yield
@@ -82,7 +86,7 @@ async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str |
         try:
             proposal = await stack.enter_async_context(operation.hold(lambda proposal: proposal))
         except ApiError as error:
-            if error.status != 403:  # whoever may delete a pod needs no right to Leases for it
+            if error.status != 403:  # a user who may delete a pod should not also need permission for Leases
                 raise
             proposal = await operation.decide(lambda proposal: proposal)
         stops = NodeStops(proposal.network, proposal.plan.steps, clusters)
@@ -107,11 +111,11 @@ async def _rerun_job(access: ConnectedCluster, action: Action, proposal: RepairP
         return ActionDone(
             ok=False, message=f"Job {action.name} is still being deleted, so bevel-tui did not recreate it."
         )
-    return ActionDone(ok=True, message=f"Job {action.name} runs again.")
+    return ActionDone(ok=True, message=f"Job {action.name} is running again.")
 
 
 async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:
-    """Let Helm apply a revision again. If it fails, restore the revision that was deployed before."""
+    """Roll a release back with Helm. If that fails, restore the previously deployed revision."""
     namespace = str(action.namespace)
     deployed = proposal.deployed_revision
     try:

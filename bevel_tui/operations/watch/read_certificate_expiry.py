@@ -1,4 +1,4 @@
-"""Certificates of networks, from Secrets or, if these may not be read, from TLS handshakes."""
+"""Read the expiry dates of a network's certificates from Secrets, or from TLS handshakes if Secrets are not readable."""
 
 from __future__ import annotations
 
@@ -7,15 +7,18 @@ from bevel_tui.operations.watch.watch import Watching, WatchScope, nothing_found
 from bevel_tui.tasks import gather_or_stop
 
 #: timeouts in seconds for the clusters to respond, and for their Secrets to be read
-_SETTLE = 30.0
-_READ = 120.0
+_CONNECT_TIMEOUT = 30.0
+_READ_TIMEOUT = 120.0
 
 
 async def read_expiry(wanted: WatchScope) -> Expiry:
-    """Return the certificates of networks. Raises the same errors as `watch.take_snapshot`."""
+    """Return the certificates of the selected networks with their expiry dates.
+
+    Raises the same errors as `watch.take_snapshot`.
+    """
     async with Watching(wanted) as watching:
-        await watching.settled(_SETTLE)
-        await gather_or_stop(*(feed.details_read(_READ) for feed in watching.feeds.values()))
+        await watching.settled(_CONNECT_TIMEOUT)
+        await gather_or_stop(*(feed.details_read(_READ_TIMEOUT) for feed in watching.feeds.values()))
         snapshot = watching.now()
         if any("Secret" in cluster.unreadable for cluster in snapshot.clusters):
             await watching.probe()

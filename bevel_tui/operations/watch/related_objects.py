@@ -1,4 +1,4 @@
-"""Read the objects that belong to a problem: those of cert-manager, Flux, MetalLB and the operators for Secrets, and events of nodes."""
+"""Read the objects related to a problem: cert-manager, Flux, MetalLB and secret operator resources, and node events."""
 
 from __future__ import annotations
 
@@ -32,7 +32,10 @@ from bevel_tui.records.steps import ObjectRef
 
 
 class RelatedKind(NamedTuple):
-    """A kind whose objects belong to findings with one of the `codes`. `namespaced`: only those in the findings' namespaces."""
+    """A kind to read when a finding has one of the `codes`.
+
+    If `namespaced` is true, only the finding's namespace is read.
+    """
 
     codes: frozenset[str]
     api_version: str
@@ -40,11 +43,12 @@ class RelatedKind(NamedTuple):
     namespaced: bool = True
 
 
-#: codes of missing Secrets, which cert-manager may create, and of certificates that the gateway cannot use
+#: finding codes for missing Secrets, which cert-manager may be responsible for, and for certificates that the gateway
+#: cannot use
 _TLS = frozenset({"POD-CFG", "POD-MOUNT", "TLS-MISSING", "TLS-SERVED"})
 _CERT_MANAGER = "cert-manager.io/v1"
 _ACME = "acme.cert-manager.io/v1"
-#: reasons of events [node-problem-detector; the node monitoring agent of EKS]
+#: event reasons that indicate packet loss [node-problem-detector; the node monitoring agent of EKS]
 _PACKET_LOSSES = ("Conntrack", "PPSExceeded")
 RELATED: tuple[RelatedKind, ...] = (
     RelatedKind(frozenset({"NODE-NOTREADY"}), "certificates.k8s.io/v1", "CertificateSigningRequest", namespaced=False),
@@ -58,7 +62,7 @@ RELATED: tuple[RelatedKind, ...] = (
 
 
 class _Reader:
-    """Lists each kind in a namespace once, and collects the objects that are wanted."""
+    """Lists each kind at most once per namespace, and collects the relevant objects."""
 
     def __init__(self, client: KubeClient, snapshot: ClusterSnapshot) -> None:
         self._client = client
@@ -86,7 +90,7 @@ class _Reader:
 async def read_related_objects(
     client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
 ) -> dict[str, tuple[KubeObject, ...]]:
-    """Return the objects by kind. `suspects` are the running pods behind addresses with a problem."""
+    """Return the objects related to the findings, by kind. `suspects` are the running pods behind failing addresses."""
     reader = _Reader(client, snapshot)
     for related, place in _list_related_kinds(findings, suspects):
         reader.keep(related.kind, await reader.list(related.api_version, related.kind, place))
@@ -101,7 +105,7 @@ async def read_related_objects(
 
 
 async def list_objects(client: KubeClient, api_version: str, kind: str, place: str | None) -> list[MutableObject]:
-    """Return the objects of a kind in a namespace. Empty if they cannot be read."""
+    """Return the objects of a kind in a namespace, or an empty list if they cannot be read."""
     try:
         return list(await client.list(api_version, kind, place))
     except ApiError:
@@ -109,7 +113,10 @@ async def list_objects(client: KubeClient, api_version: str, kind: str, place: s
 
 
 def find_served_version(snapshot: ClusterSnapshot, api_version: str, kind: str) -> str:
-    """This API version, or the last one that the cluster serves instead. An older operator only serves older versions."""
+    """Return `api_version` if the cluster serves it, or else the last version that it does serve.
+
+    An older operator only serves older API versions.
+    """
     group, _, version = api_version.partition("/")
     for definition in snapshot.of("CustomResourceDefinition"):
         if is_definition_of(definition, api_version, kind):
@@ -122,7 +129,7 @@ def find_served_version(snapshot: ClusterSnapshot, api_version: str, kind: str) 
 def _list_related_kinds(
     findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
 ) -> Iterator[tuple[RelatedKind, str | None]]:
-    """Yield the kinds that belong to the findings, each with its namespace."""
+    """Yield the kinds to read for these findings, each with its namespace."""
     for related in RELATED:
         places: set[str | None] = set()
         for finding in findings:
@@ -130,7 +137,9 @@ def _list_related_kinds(
                 continue
             if not related.namespaced:
                 places.add(None)
-            elif finding.kind == "Host" and not finding.namespace:  # unlike the pods behind it
+            elif (
+                finding.kind == "Host" and not finding.namespace
+            ):  # a host has no namespace, so use those of the pods behind it
                 places.update(pod.namespace for pod in suspects)
             else:
                 places.add(finding.namespace)
@@ -138,13 +147,16 @@ def _list_related_kinds(
 
 
 def _find_missing_objects(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> set[str]:
-    """The keys of the Secrets and ConfigMaps that findings blame, and that do not exist."""
+    """Return the keys of the missing Secrets and ConfigMaps that the findings blame."""
     keys = {key for finding in findings for key in finding.blames if key.startswith(("Secret/", "ConfigMap/"))}
     return {key for key in keys if snapshot.find(*key.split("/", 2)) is None}
 
 
 async def _read_warned_certificates(reader: _Reader, snapshot: ClusterSnapshot) -> None:
-    """Keep the Certificates about which cert-manager warns. Their Secrets work until they expire, so nothing else shows this."""
+    """Collect the Certificates that have cert-manager warnings.
+
+    Their Secrets keep working until they expire, so the problem is not visible anywhere else.
+    """
     for event in snapshot.of("Event"):
         subject = event.subject
         if (event.type, subject.kind) == ("Warning", "Certificate"):
@@ -152,29 +164,31 @@ async def _read_warned_certificates(reader: _Reader, snapshot: ClusterSnapshot) 
 
 
 async def _read_advertisements(reader: _Reader, findings: tuple[Finding, ...]) -> None:
-    """Keep the pools and advertisements of MetalLB, if an address does not answer."""
+    """Collect MetalLB's address pools and advertisements if an address is not responding."""
     for kind in METALLB_KINDS if any(map(is_unreached_address, findings)) else ():
         reader.keep(kind, await reader.list("metallb.io/v1beta1", kind, None))
 
 
 async def _read_node_events(reader: _Reader, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> None:
-    """Keep the events about nodes with a problem, and those about the memory of nodes on which a container was killed."""
+    """Collect the events for failing Kubernetes nodes, and the memory events for nodes on which a container was killed."""
     failing_nodes = {finding.name for finding in findings if finding.kind == "Node"}
-    killing_nodes = _list_killing_nodes(snapshot, findings)
-    if not failing_nodes and not killing_nodes:
+    nodes_with_kills = _list_nodes_with_kills(snapshot, findings)
+    if not failing_nodes and not nodes_with_kills:
         return
     for event in await _list_cluster_events(reader, "Node"):
-        if event.subject.name in failing_nodes or (event.subject.name in killing_nodes and event.reason in NODE_MEMORY):
+        if event.subject.name in failing_nodes or (
+            event.subject.name in nodes_with_kills and event.reason in NODE_MEMORY
+        ):
             reader.keep("Event", [event])
 
 
-def _list_killing_nodes(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> set[str]:
+def _list_nodes_with_kills(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> set[str]:
     pods = (snapshot.find("Pod", finding.namespace, finding.name) for finding in findings if finding.kind == "Pod")
     return {pod.pod_spec.node_name for pod in pods if pod is not None and has_killed_container(pod)}
 
 
 async def _read_packet_losses(reader: _Reader, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]) -> None:
-    """Keep the warnings that the nodes of the suspects drop packets, if an address does not answer."""
+    """If an address is not responding, collect the packet loss warnings for the machines that run the suspect pods."""
     if not any(map(is_unreached_address, findings)):
         return
     nodes = {pod.pod_spec.node_name for pod in suspects}
@@ -184,13 +198,13 @@ async def _read_packet_losses(reader: _Reader, findings: tuple[Finding, ...], su
 
 
 async def _list_cluster_events(reader: _Reader, kind: str) -> list[KubeEvent]:
-    """Return the events about a kind without namespaces. They are in the namespace default."""
+    """Return the events for a cluster-scoped kind. Kubernetes stores these in the `default` namespace."""
     events = await reader.list("v1", "Event", "default")
     return [event for event in map(KubeEvent, events) if event.subject.kind == kind]
 
 
 async def _read_secret_definitions(reader: _Reader, missing_keys: set[str]) -> None:
-    """Keep the objects that define missing Secrets, and their stores."""
+    """Collect the objects that should have created the missing Secrets, and their secret stores."""
     for place in sorted({key.split("/")[1] for key in missing_keys if key.startswith("Secret/")}):
         for kind, api_version in SECRET_DEFINITIONS.items():
             for definition in await reader.list(api_version, kind, place):
@@ -200,7 +214,7 @@ async def _read_secret_definitions(reader: _Reader, missing_keys: set[str]) -> N
 
 
 async def _read_store(reader: _Reader, definition: KubeObject) -> None:
-    """Keep the store of an ExternalSecret. Only its events have the error of its provider."""
+    """Collect an ExternalSecret's store. The provider's error only appears in the store's events."""
     ref = find_store(definition)
     if ref is None:
         return
@@ -210,8 +224,12 @@ async def _read_store(reader: _Reader, definition: KubeObject) -> None:
 
 
 async def _read_flux_objects(reader: _Reader, snapshot: ClusterSnapshot, incomplete_namespaces: set[str]) -> None:
-    """Keep the Kustomizations of the networks' HelmReleases, the failed ones that concern a network or a namespace in which an object
-    is missing, and the sources for which they or the HelmReleases are waiting."""
+    """Collect the Flux objects that may explain a problem:
+
+    - the Kustomizations that manage the networks' HelmReleases
+    - failed Kustomizations that affect a network, or a namespace with a missing object
+    - the sources that these Kustomizations or the HelmReleases are waiting for
+    """
     for ref in list_kustomizations(snapshot):
         await reader.keep_named(ref)
     for kustomization in filter(has_failed, await reader.list(KUSTOMIZE_API, "Kustomization", None)):

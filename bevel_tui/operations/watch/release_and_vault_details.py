@@ -1,6 +1,6 @@
-"""Details that watches do not provide: Helm's descriptions of failures, certificates, and Vault's health.
+"""Read the details that watches do not provide: Helm's failure descriptions, certificates, and Vault's health.
 
-Each is read when the snapshot shows that it is relevant, and once for the same state.
+Each is read only when the snapshot shows that it is relevant, and the result is cached by the caller.
 """
 
 from __future__ import annotations
@@ -31,15 +31,18 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop
 
 
-def read_releases(objects: Mapping[str, tuple[Object, ...]], words: Mapping[str, str]) -> tuple[ReleaseState, ...]:
-    """Return the newest revision of every release, from the labels of Helm's records, by kind of object.
+def read_releases(
+    objects: Mapping[str, tuple[Object, ...]], descriptions: Mapping[str, str]
+) -> tuple[ReleaseState, ...]:
+    """Return the latest revision of every release, based on the labels of Helm's records in `objects`, which is keyed
+    by kind.
 
-    The records are Secrets or, with HELM_DRIVER=configmap, ConfigMaps. Flux may keep them in the namespace of the
-    HelmRelease. Then a release is known by its objects, and has revision 0. `words` are the descriptions by
-    ``namespace/name`` of the record.
+    The records are Secrets, or ConfigMaps with HELM_DRIVER=configmap. Flux may store them in the HelmRelease's
+    namespace instead; such a release is detected from its objects and gets revision 0. `descriptions` holds Helm's
+    descriptions, keyed by the record's ``namespace/name``.
     """
     newest: dict[tuple[str, str], ReleaseState] = {}
-    for release in list_revisions((*objects.get("Secret", ()), *objects.get("ConfigMap", ())), words):
+    for release in list_revisions((*objects.get("Secret", ()), *objects.get("ConfigMap", ())), descriptions):
         key = (release.namespace, release.name)
         if key not in newest or newest[key].revision < release.revision:
             newest[key] = release
@@ -50,8 +53,8 @@ def read_releases(objects: Mapping[str, tuple[Object, ...]], words: Mapping[str,
     return tuple(newest[key] for key in sorted(newest))
 
 
-def list_revisions(objects: Iterable[Object], words: Mapping[str, str]) -> Iterator[ReleaseState]:
-    """Yield a revision for each of Helm's records among the objects. The parameters are those of `read_releases`."""
+def list_revisions(objects: Iterable[Object], descriptions: Mapping[str, str]) -> Iterator[ReleaseState]:
+    """Yield a revision for each Helm record in `objects`. See `read_releases` for `descriptions`."""
     for record in map(KubeObject, objects):
         labels = record.labels
         if record.name.startswith(SECRET_PREFIX) and labels.get("owner") == "helm" and "name" in labels:
@@ -63,13 +66,13 @@ def list_revisions(objects: Iterable[Object], words: Mapping[str, str]) -> Itera
                 status=labels.get("status") or "unknown",
                 modified=float(stamp) if stamp.isdigit() else None,
                 network=labels.get(NETWORK),
-                description=words.get(f"{record.namespace}/{record.name}", ""),
+                description=descriptions.get(f"{record.namespace}/{record.name}", ""),
                 revisions=read_stored_revisions(labels),
             )
 
 
 async def read_helm_description(client: KubeClient, namespace: str, record: str) -> str:
-    """Return Helm's description of one revision ("Release "x" failed: ..."). The values in the record are discarded."""
+    """Return Helm's description of a revision, such as 'Release "x" failed: ...'. The record's values are discarded."""
     with contextlib.suppress(ApiError, ValueError):
         for kind in ("Secret", "ConfigMap"):
             stored = await client.get(ObjectRef("v1", kind, record, namespace))
@@ -79,9 +82,10 @@ async def read_helm_description(client: KubeClient, namespace: str, record: str)
 
 
 def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, str]]:
-    """Return the (namespace, name) of the Secrets that may hold certificates, by a key that changes with the Secret.
+    """Return the (namespace, name) of each Secret that may hold certificates, under a key that includes its resource
+    version.
 
-    These are the Secrets that routes refer to and, if the namespaces of networks are known, all Secrets in them.
+    This includes the Secrets that routes refer to, and all Secrets in the networks' namespaces if those are known.
     """
     route_secrets = {(route.namespace, route.spec.text("tlsSecret", "name")) for route in snapshot.of("Host")}
     for route in snapshot.of("Ingress"):
@@ -98,9 +102,11 @@ def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, 
 async def read_certificates(
     client: KubeClient, places: Collection[tuple[str, str]], own_namespaces: Collection[str]
 ) -> dict[tuple[str, str], tuple[CertificateFacts, ...]]:
-    """Return public facts of the certificates in Secrets by (namespace, name), and ignore their keys.
+    """Return the public details of the certificates in the given Secrets, by (namespace, name). Private keys are
+    ignored.
 
-    A Secret is left out if the cluster did not respond. `own_namespaces` are those whose Secrets may be read as one list.
+    A Secret is omitted if the cluster did not respond. Secrets in `own_namespaces` may be fetched with a single list
+    request.
     """
     certificates: dict[tuple[str, str], tuple[CertificateFacts, ...]] = {}
     limit = asyncio.Semaphore(AT_ONCE)
@@ -109,7 +115,7 @@ async def read_certificates(
         return {secret["metadata"]["name"]: take_certificates(secret) for secret in secrets}
 
     async def read_namespace(namespace: str) -> None:
-        with contextlib.suppress(ApiError):  # then each Secret is read alone
+        with contextlib.suppress(ApiError):  # fall back to reading each Secret individually
             async with limit:
                 secrets = await client.list("v1", "Secret", namespace, fields=WITHOUT_HELM_RECORDS)
             for name, facts in (await asyncio.to_thread(take_all, secrets)).items():
@@ -132,7 +138,7 @@ async def read_certificates(
 
 
 def list_vault_addresses(pods: Iterable[Pod]) -> dict[str, set[str]]:
-    """Return the addresses of Vaults in the environment of pods: address -> namespaces."""
+    """Return the Vault addresses in the pods' environment variables, each mapped to the namespaces that use it."""
     addresses: dict[str, set[str]] = {}
     for pod in pods:
         for value in (variable.text("value") for one in pod.pod_spec.all_containers for variable in one.env):
@@ -153,7 +159,7 @@ _HEALTH: dict[int, VaultState] = {
 
 
 async def vault_health(address: str, namespaces: set[str], seconds: float = 5.0) -> VaultHealth:
-    """Request the health of a Vault, without a token. TLS is verified with this machine's trust store."""
+    """Query Vault's health endpoint, which needs no token. TLS is verified against this machine's trust store."""
     import aiohttp
 
     url = f"{address}/v1/sys/health"
@@ -165,4 +171,4 @@ async def vault_health(address: str, namespaces: set[str], seconds: float = 5.0)
     except aiohttp.ClientConnectorCertificateError as error:
         return VaultHealth(address, "untrusted", str(error.certificate_error), sorted_namespaces)
     except (aiohttp.ClientError, OSError, TimeoutError, ValueError) as error:
-        return VaultHealth(address, "unreachable", str(error) or "no response in time", sorted_namespaces)
+        return VaultHealth(address, "unreachable", str(error) or "timed out", sorted_namespaces)

@@ -1,4 +1,7 @@
-"""The repairs that a snapshot offers. Each is shown with its command, and must be confirmed. Pure."""
+"""Determine which repairs to offer for an object in a snapshot. Does no I/O.
+
+Each repair is shown with its equivalent command and must be confirmed by the user.
+"""
 
 from __future__ import annotations
 
@@ -22,24 +25,25 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot, object_key
 from bevel_tui.records.text.shell import helm, kubectl, quoted
 
-#: jq filter that removes the controller's labels and the selector, which the API server only accepts if it created it itself
+#: a jq filter that removes the selector and the controller's labels, because the API server only accepts those it
+#: generated itself
 _JQ_FILTER = (
     "del(.spec.selector,.spec.template.metadata.labels[" + ",".join(f'"{label}"' for label in CONTROLLER_LABELS) + "])"
 )
-#: kinds of objects that reachability checks concern
-_CHECKED = {"Host", "Domain", "Ledger"}
-_UNFINISHED = (
-    " That undoes the unfinished change, also if it restricts access, and restarts the pods that have it. "
-    "The next deployment tries the change again."
+#: the kinds of objects that reachability checks apply to
+_CHECKED_KINDS = {"Host", "Domain", "Ledger"}
+_ROLLBACK_EFFECT = (
+    " This undoes the unfinished change, even if it restricts access, and restarts the affected pods. "
+    "The next deployment retries the change."
 )
 
 
 def offer_actions(
     snapshot: Snapshot, cluster: str, kind: str, namespace: str | None, name: str, kubeconfig: str | None = None
 ) -> tuple[Action, ...]:
-    """Return the possible repairs for an object of a snapshot, including those of its pods' Job and its release.
+    """Return the repairs available for an object in a snapshot, including those for its owning Job and its release.
 
-    The commands are complete: they contain the context, and the kubeconfig if one is given.
+    The commands are ready to run: they include the context, and the kubeconfig if one is given.
     """
     cluster_snapshot = snapshot.cluster(cluster)
     if cluster_snapshot is None:
@@ -51,7 +55,10 @@ def offer_actions(
 
 @dataclass(frozen=True, slots=True)
 class _SelectedObject:
-    """An object for which the user wants a repair. `kubeconfig` is that of all clusters without their own."""
+    """The object that the user wants to repair.
+
+    `kubeconfig` is the default for clusters that do not specify their own.
+    """
 
     snapshot: Snapshot
     cluster: ClusterSnapshot
@@ -69,14 +76,14 @@ class _SelectedObject:
         return Action.model_validate({**place, "kubeconfig": self.cluster.kubeconfig or None, **fields})
 
     def offer_checks(self) -> Iterator[Action]:
-        """They change nothing, but must be confirmed as well."""
+        """Offer to rerun the checks. They change nothing, but still require confirmation."""
         for network in self.snapshot.networks:
-            if self.kind in _CHECKED and self.cluster.cluster in network.clusters:
+            if self.kind in _CHECKED_KINDS and self.cluster.cluster in network.clusters:
                 yield Action(
                     kind="rerun-checks",
                     title=f"Run the checks for network {network.name} again?",
-                    effect="bevel-tui tests names, gateways and nodes again without making changes.",
-                    command=_write_own_command("check", network.name, self.kubeconfig),
+                    effect="bevel-tui retests DNS names, gateways and nodes without making changes.",
+                    command=_format_command("check", network.name, self.kubeconfig),
                     cluster=self.cluster.cluster,
                     context=self.context,
                     name=network.name,
@@ -99,7 +106,7 @@ class _SelectedObject:
                 uid=obj.uid or None,
             )
         job = obj if self.kind == "Job" else _find_owning_job(self.cluster, obj)
-        if job is not None and not application_of(job):  # Argo CD would notice another Job as a difference
+        if job is not None and not application_of(job):  # Argo CD would report a recreated Job as out of sync
             yield self._make_action(
                 kind="rerun-job",
                 title=f"Run Job {job.name} again?",
@@ -120,21 +127,26 @@ class _SelectedObject:
                 kind="retry-release",
                 title=f"Reinstall release {release.name}?",
                 effect=_describe_deployment(self.snapshot, network),
-                command=_write_own_command("deploy", network, self.kubeconfig),
+                command=_format_command("deploy", network, self.kubeconfig),
                 name=release.name,
                 network=network,
             )
-        # A complete revision is what the preset says. Only a deployment judges another one, so there is no rollback of it.
+        # A deployed revision matches the preset, and only a deployment can validate a different one, so it is never
+        # rolled back.
         if release.status != "deployed" and (revision := _find_last_complete(self.cluster, release)):
             title = f"Roll release {release.name} back to revision {revision}?"
-            yield self._reapply(release, revision, _UNFINISHED, kind="rollback", title=title, network=network)
+            yield self._reapply(release, revision, _ROLLBACK_EFFECT, kind="rollback", title=title, network=network)
         elif release.status == "deployed" and release.revision and self._is_changed():
             title = f"Undo the manual changes to release {release.name}?"
             losses = _describe_overwritten(self.cluster, release)
             yield self._reapply(release, release.revision, losses, kind="put-back", title=title, network=network)
 
     def _reapply(self, release: ReleaseState, revision: int, losses: str, **fields: object) -> Action:
-        """Helm 3 has no --force-conflicts, and overwrites the changes of others."""
+        """Return an action that has Helm reapply a revision.
+
+        The command retries without --force-conflicts for Helm 3, which does not have that flag and always overwrites
+        other changes.
+        """
         tool = helm(self.context, kubeconfig=self.cluster.kubeconfig or self.kubeconfig)
         rollback = f"{tool} -n {quoted(release.namespace)} rollback {quoted(release.name)} {revision}"
         record = self.cluster.find("Secret", self.namespace, f"{SECRET_PREFIX}{release.name}.v{release.revision}")
@@ -148,7 +160,7 @@ class _SelectedObject:
         )
 
     def _is_changed(self) -> bool:
-        """Whether somebody changed the object, or stopped its workload."""
+        """Return whether the object was changed manually, or is a workload that was scaled to 0."""
         place = (self.kind, self.namespace, self.name)
         if any((change.kind, change.namespace, change.name) == place for change in self.cluster.changed):
             return True
@@ -157,7 +169,7 @@ class _SelectedObject:
 
 
 def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
-    """Add to an action what the restart of its node means for the ledger."""
+    """Return the action, updated with the effect that restarting its node would have on the ledger."""
     if action.kind == "restart-pod":
         restart = judge_restart(snapshot, action.cluster, action.namespace, pod=action.name)
     elif action.kind in {"rollback", "put-back"}:
@@ -171,7 +183,9 @@ def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
 
 
 def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, object]:
-    """The fields by which the rule is applied again when the action runs. Empty if it restarts nothing that is ready."""
+    """Return the action fields needed to recheck the stop rule when the action runs, or none if no ready node is
+    restarted.
+    """
     cluster = snapshot.cluster(action.cluster)
     release = action.name
     network = next((n for n in snapshot.networks if action.namespace in n.namespaces.get(action.cluster, ())), None)
@@ -189,13 +203,16 @@ def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, object]:
     }
 
 
-def _write_own_command(words: str, network: str, kubeconfig: str | None) -> str:
+def _format_command(words: str, network: str, kubeconfig: str | None) -> str:
     command = bevel_tui_command(network, words)
     return f"{command} --kubeconfig {quoted(kubeconfig)}" if kubeconfig else command
 
 
 def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, kubeconfig: str | None) -> list[Action]:
-    """Return the deployment of the network that has this namespace, or else of each one in the cluster."""
+    """Return an action that redeploys the network that owns the namespace.
+
+    If no network owns it, return one action for each network in the cluster.
+    """
     networks = [network for network in snapshot.networks if cluster in network.clusters]
     owners = [network for network in networks if namespace in network.namespaces.get(cluster, ())]
     return [
@@ -203,7 +220,7 @@ def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, ku
             kind="retry-release",
             title=f"Deploy network {network.name} again?",
             effect=_describe_deployment(snapshot, network.name),
-            command=_write_own_command("deploy", network.name, kubeconfig),
+            command=_format_command("deploy", network.name, kubeconfig),
             cluster=cluster,
             context=network.clusters[cluster],
             name=network.name,
@@ -215,31 +232,31 @@ def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, ku
 
 def _describe_deployment(snapshot: Snapshot, network: str) -> str:
     text = (
-        f"bevel-tui deploys network {network} again with the preset that its clusters store. Edits of your file are not "
-        "applied. The run installs every release that is missing, damaged or differs from that preset, so it also "
-        "finishes an interrupted change. Ledger data and keys stay."
+        f"bevel-tui redeploys network {network} from the preset stored in its clusters. Edits to your file are not "
+        "applied. The run installs every release that is missing, damaged or different from that preset, so it also "
+        "finishes an interrupted change. Ledger data and keys are kept."
     )
     if any(facts.name == network and judge_health(snapshot, facts).has_grown_rounds for facts in snapshot.networks):
-        text += " The run restarts all validators together, because their round timeouts have grown."
+        text += " All validators are restarted together, because their round timeouts have grown."
     return text
 
 
 def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> str:
-    """Helm applies the whole release, so the changes of all its objects are lost."""
+    """Describe the manual changes that are lost when Helm reapplies the release, across all of its objects."""
     own = [one for one in cluster_snapshot.changed if (one.namespace, one.release) == (release.namespace, release.name)]
     effects = [each for one in own for each in describe_lost(cluster_snapshot.cluster, one)]
     sentences = [make_sentence(str(effect)) for effect in effects]
     if any(map(restarts_pods, own)):
-        sentences.append("Its pods restart.")
+        sentences.append("Its pods will restart.")
     if any(one.kind in ACCESS_KINDS for one in own):
-        sentences.append("Access may widen.")
+        sentences.append("This may widen access.")
     return "".join(f" {sentence}" for sentence in sentences)
 
 
 def _find_last_complete(cluster: ClusterSnapshot, release: ReleaseState) -> int:
-    """Return the newest earlier revision that was installed completely. 0 without one.
+    """Return the latest earlier revision that was installed successfully, or 0 if there is none.
 
-    Helm marks a complete revision as superseded when the next one begins; a failed one stays failed.
+    Helm marks a successful revision as superseded when the next one starts, while a failed revision stays failed.
     """
     revisions = list_revisions(cluster.of("Secret"), {})
     own = (one for one in revisions if (one.namespace, one.name) == (release.namespace, release.name))
@@ -252,7 +269,7 @@ def _find_owning_job(cluster: ClusterSnapshot, obj: KubeObject) -> KubeObject | 
 
 
 def _find_release(snapshot: Snapshot, cluster: ClusterSnapshot, kind: str, namespace: str | None, name: str) -> str:
-    """Return the release that rendered an object or its workload. Empty if there is none."""
+    """Return the name of the release that rendered an object or its workload, or "" if there is none."""
     if kind == "Release":
         return name
     obj = cluster.find(kind, namespace, name)

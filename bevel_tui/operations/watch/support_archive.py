@@ -1,9 +1,8 @@
-"""Support archive with all data that another person needs to analyse a problem, and without secrets.
+"""Write a support archive with everything that someone else needs to analyse a problem, with secrets masked.
 
-It is a .tar.gz of text files: the snapshot (for `bevel-tui diagnose --snapshot`), findings, events, logs, checks, the
-networks' documents and plans, versions, and a list of masked secrets.
-
-The list has kind, place and number of the masked texts, but not the texts.
+The archive is a .tar.gz of text files: the snapshot (for `bevel-tui diagnose --snapshot`), findings, events, logs,
+checks, the networks' presets and plans, versions, and a list of what was masked. That list gives the kind, location and
+number of the masked values, but not the values themselves.
 """
 
 from __future__ import annotations
@@ -32,7 +31,7 @@ from bevel_tui.records.text.text_files import replace_file
 
 
 def write(snapshot: Snapshot, diagnosis: Diagnosis, path: Path) -> tuple[str, ...]:
-    """Write the archive, readable by its owner only, and return the names of its files. Raises OSError."""
+    """Write the archive so that only its owner can read it, and return the names of the files in it. Raises OSError."""
     redaction = Redaction()
     files = dict(_render_files(snapshot, diagnosis, redaction))
     files["REDACTED.txt"] = redaction.page()
@@ -51,7 +50,7 @@ def write(snapshot: Snapshot, diagnosis: Diagnosis, path: Path) -> tuple[str, ..
 
 def _render_files(snapshot: Snapshot, diagnosis: Diagnosis, redaction: Redaction) -> Iterator[tuple[str, str]]:
     clean = redaction.tree("snapshot.json", to_tree(snapshot))
-    from_tree(clean)  # raises an error if the masked snapshot cannot be read again
+    from_tree(clean)  # verify that the masked snapshot can still be loaded
     yield "snapshot.json", json.dumps(clean, indent=1, sort_keys=True, ensure_ascii=False)
     findings = [{"id": f.id, **f.model_dump(mode="json")} for f in diagnosis.findings]
     yield "findings.json", _to_json(redaction.tree("findings.json", findings))
@@ -77,7 +76,7 @@ def _to_json(value: object) -> str:
 
 
 def _safe_name(name: str) -> str:
-    """Return a name in a form that is valid as one part of a path."""
+    """Sanitize a name for use as a single path component."""
     return "".join(c if c.isalnum() or c in "-_." else "_" for c in name).strip(".") or "_"
 
 

@@ -1,4 +1,6 @@
-"""Read the logs that may explain a problem: those of the programs that should have acted, and of pods that run but do not work."""
+"""Read the logs that may explain a problem, from controllers that should have acted and from pods that run but do not
+work.
+"""
 
 from __future__ import annotations
 
@@ -25,18 +27,18 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: limits for logs: lines and seconds of a running container, containers for one purpose
-_LINES = 400
-_SINCE = 900
-_CONTAINERS = 30
-#: maximum number of pods of one program whose logs are read
-_PODS = 3
-#: maximum number of rejections that are kept of a server's log
-_REJECTIONS = 5
+#: limits: lines and seconds of log per running container, and containers per query
+_MAX_LINES = 400
+_SINCE_SECONDS = 900
+_MAX_CONTAINERS = 30
+#: maximum number of pods per controller whose logs are read
+_MAX_PODS = 3
+#: maximum number of rejections to keep from a server's log
+_MAX_REJECTIONS = 5
 
 
 class LogReader:
-    """Reads each log once, for all who ask for it."""
+    """Reads container logs and caches them, so that each log is fetched only once."""
 
     def __init__(self, client: KubeClient, snapshot: ClusterSnapshot) -> None:
         self._client = client
@@ -44,7 +46,7 @@ class LogReader:
         self._lines: dict[str, tuple[str, ...]] = {}
 
     async def read(self, requests: list[LogRequest]) -> dict[str, tuple[str, ...]]:
-        """Return the lines for each request by its key. A log that cannot be read is empty."""
+        """Return the log lines for each request, by key. An unreadable log has no lines."""
         new_requests = {request.key: request for request in requests if request.key not in self._lines}
         self._lines |= dict.fromkeys(new_requests, ())
         readable = [one for one in new_requests.values() if not is_on_dead_machine(self._snapshot, one.pod)]
@@ -53,14 +55,17 @@ class LogReader:
 
     async def _fetch(self, request: LogRequest) -> tuple[str, ...] | None:
         if request.is_running:
-            return await self._client.logs(*request.place, tail=_LINES, since=_SINCE)
+            return await self._client.logs(*request.place, tail=_MAX_LINES, since=_SINCE_SECONDS)
         return await read_tail(self._client, request)
 
 
 async def read_program_logs(
     reader: LogReader, pods: tuple[Pod, ...], topics: Mapping[str, Topic]
 ) -> dict[str, tuple[str, ...]]:
-    """Return the last lines of programs that fail, and the complaints of those that run. `topics` are by ``namespace/pod``."""
+    """Return the last log lines of failing controllers, and the warnings and errors of running ones.
+
+    `topics` is keyed by ``namespace/pod``.
+    """
     requests: list[LogRequest] = []
     for pod in _limit_pods(pods):
         for status in pod.all_statuses:
@@ -68,8 +73,8 @@ async def read_program_logs(
                 requests.append(LogRequest(pod, status.name, is_previous=not status.terminated, is_running=False))
             elif is_running(status):
                 requests.append(LogRequest(pod, status.name))
-    logs = await reader.read(requests[:_CONTAINERS])
-    for request in requests[:_CONTAINERS]:
+    logs = await reader.read(requests[:_MAX_CONTAINERS])
+    for request in requests[:_MAX_CONTAINERS]:
         if request.is_running:
             topic = topics.get(request.key.rpartition("/")[0], Topic())
             logs[request.key] = select_program_lines(logs[request.key], topic)
@@ -79,7 +84,7 @@ async def read_program_logs(
 async def read_suspect_logs(
     reader: LogReader, snapshot: ClusterSnapshot, suspects: tuple[Pod, ...]
 ) -> dict[str, tuple[str, ...]]:
-    """Return the complaints of running pods, and those of the servers that they mention."""
+    """Return the warnings and errors logged by the suspect pods, and by the servers that those lines mention."""
     logs = await _read_complaints(reader, snapshot, suspects)
     servers: dict[tuple[str | None, str], Pod] = {}
     for pod in suspects:
@@ -91,9 +96,11 @@ async def read_suspect_logs(
 async def _read_complaints(
     reader: LogReader, snapshot: ClusterSnapshot, suspects: tuple[Pod, ...]
 ) -> dict[str, tuple[str, ...]]:
-    """Return the complaints of running pods, without those that pods without a problem have too. Pods without a complaint give
-    their last lines."""
-    requests = list_running_containers(*suspects)[:_CONTAINERS]
+    """Return the warnings and errors logged by the suspect pods, excluding those that healthy pods also log.
+
+    For a pod without any, return its last log lines instead.
+    """
+    requests = list_running_containers(*suspects)[:_MAX_CONTAINERS]
     peers = list_running_containers(*_find_healthy_peers(snapshot, suspects))
     fetched_logs = await reader.read([*peers, *requests])
     common_complaints = {complaint for peer in peers for complaint in select_complaints(fetched_logs[peer.key])}
@@ -107,37 +114,41 @@ async def _read_complaints(
 async def read_rejections(
     reader: LogReader, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]
 ) -> dict[str, tuple[str, ...]]:
-    """Return the last rejections of the servers beside clients that were not told the reason."""
+    """Return the latest rejections logged by servers in the same namespace as a client that was rejected without a
+    reason.
+    """
     places = find_rejected_namespaces(findings)
     requests = list_running_containers(*(pod for pod in snapshot.of("Pod") if pod.namespace in places))
-    logs = await reader.read(requests[:_CONTAINERS])
-    return {key: rejections[-_REJECTIONS:] for key, lines in logs.items() if (rejections := select_rejections(lines))}
+    logs = await reader.read(requests[:_MAX_CONTAINERS])
+    return {
+        key: rejections[-_MAX_REJECTIONS:] for key, lines in logs.items() if (rejections := select_rejections(lines))
+    }
 
 
 async def read_overdue_logs(reader: LogReader, snapshot: ClusterSnapshot) -> dict[str, tuple[str, ...]]:
-    """Return the repeated errors of containers that should have finished long ago."""
-    requests = [LogRequest(pod, container) for pod, container in find_overdue_containers(snapshot)][:_CONTAINERS]
+    """Return the repeated errors logged by containers that should have finished long ago."""
+    requests = [LogRequest(pod, container) for pod, container in find_overdue_containers(snapshot)][:_MAX_CONTAINERS]
     logs = await reader.read(requests)
     return {key: loop for key, lines in logs.items() if (loop := select_failing_loop(lines))}
 
 
 def _limit_pods(programs: tuple[Pod, ...]) -> list[Pod]:
-    """The pods of programs, at most `_PODS` of each. Those that are not ready are first."""
+    """Return at most `_MAX_PODS` pods per controller, preferring those that are not ready."""
     counts: Counter[object] = Counter()
     chosen_pods = []
     for pod in sorted(programs, key=has_ready_containers):
         program = pod.namespace, pod.owner.kind, pod.owner.name
         counts[program] += 1
-        if counts[program] <= _PODS:
+        if counts[program] <= _MAX_PODS:
             chosen_pods.append(pod)
     return chosen_pods
 
 
 def _find_healthy_peers(snapshot: ClusterSnapshot, suspects: tuple[Pod, ...]) -> list[Pod]:
-    """Ready pods with the same images as the suspects, at most `_PODS`."""
+    """Return up to `_MAX_PODS` ready pods that use the same images as the suspects."""
     if not suspects:
         return []
     images = {status.image for pod in suspects for status in pod.all_statuses}
     suspect_names = {(pod.namespace, pod.name) for pod in suspects}
     others = (pod for pod in snapshot.of("Pod") if (pod.namespace, pod.name) not in suspect_names)
-    return [pod for pod in others if any(one.is_ready and one.image in images for one in pod.all_statuses)][:_PODS]
+    return [pod for pod in others if any(one.is_ready and one.image in images for one in pod.all_statuses)][:_MAX_PODS]

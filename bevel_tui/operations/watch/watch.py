@@ -1,8 +1,9 @@
-"""Stream of snapshots of all clusters of the selected networks.
+"""Stream snapshots of all clusters of the selected networks.
 
-A preset selects a network, or its inventory in a selected context. All clusters of a selected network are included.
-`cluster_matching` decides which cluster is which. A new snapshot follows each change; changes within a short time are
-combined. Without changes, a snapshot is taken regularly, because some problems depend on time.
+A network is selected by a preset, or by its inventory in a selected context, and all of its clusters are included.
+`cluster_matching` maps the observed clusters to the network's clusters. Every change produces a new snapshot, after a
+short debounce. Snapshots are also taken periodically when nothing changes, because some problems depend on elapsed
+time.
 """
 
 from __future__ import annotations
@@ -60,26 +61,27 @@ from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop, gather_outcomes, run_tasks, stop_tasks
 
-#: seconds within which changes are combined; between two snapshots without a change; maximum age of a cluster's
-#: snapshot
+#: in seconds: the debounce delay, the interval between snapshots when nothing changes, and the maximum age of a
+#: cluster's snapshot
 DEBOUNCE = 0.1
 TICK = 1.0
 AGED = 3.0
-#: seconds after which the first snapshot is taken without slow clusters
+#: seconds to wait for slow clusters before taking the first snapshot without them
 PATIENCE = 4.0
-#: parallel lists in a cluster. Each further one costs a TLS handshake, and each further batch a round trip
-_AT_ONCE = 12
-#: seconds for a comparison of all clusters with their releases
-_COMPARISON = 30.0
+#: concurrent list requests per cluster; each extra connection costs a TLS handshake, and each extra batch a round trip
+_MAX_CONCURRENT_LISTS = 12
+#: timeout in seconds for comparing all clusters with their releases
+_COMPARISON_TIMEOUT = 30.0
 
 
 @dataclass(slots=True, kw_only=True)
 class WatchScope:
-    """Selection for a watch. Without networks and contexts, all contexts of the kubeconfig with a network are included.
+    """Selects what to watch. If no networks or contexts are given, every kubeconfig context that has a network is
+    watched.
 
-    `probe` is the number of seconds between two rounds of reachability checks; None: no checks. With `namespaces`, only
-    networks with an organization in one of them count, from the point of view of that organization's operator. Objects
-    in the namespaces of other organizations are left out.
+    `probe` is the number of seconds between rounds of reachability checks, or None to disable them. If `namespaces` is
+    set, only networks with an organization in one of those namespaces are watched, as that organization's operator sees
+    them: objects in other organizations' namespaces are omitted.
     """
 
     networks: tuple[Network, ...] = ()
@@ -91,39 +93,41 @@ class WatchScope:
 
 
 class Watching:
-    """A watch over clusters. Use it as an async context manager, then read `snapshots`.
+    """A watch on a set of clusters. Use it as an async context manager, and iterate over `snapshots`.
 
-    For a single snapshot (`is_single`), objects are only listed, because each watch needs a connection of its own.
+    With `is_single`, objects are listed once instead of watched, because each watch needs its own connection.
     """
 
     def __init__(self, wanted: WatchScope, *, is_single: bool = False) -> None:
         self.wanted = wanted
-        #: a long watch keeps no plans, because every deployment would add some
+        #: a long-running watch does not cache plans, because the cache would grow with every deployment
         self.planner: Planner = remember_plans() if is_single else build
         self._is_single = is_single
-        #: one for each way to a cluster; several may lead to the same cluster
+        #: one feed per context; several may point to the same cluster
         self.feeds: dict[ContextChoice, ClusterFeed] = {}
         self.checks = CheckAnswers(time.monotonic)
-        #: figures from the checks by network and cluster, and the answers of the nodes by network
+        #: figures from the checks, by network and cluster, and node responses, by network
         self.ledgers: dict[str, tuple[LedgerFigures, ...]] = {}
         self.nodes: dict[str, NodeAnswers] = {}
-        #: the ledger's own lists by network, while its consensus seems to have stopped
+        #: the voters that each network's ledger reports; only set while its consensus appears to have stopped
         self.voters: dict[str, tuple[ListedVoters, ...]] = {}
-        #: every snapshot needs the ways several times, and each costs a search for kubeconfig files
+        #: cached, because every snapshot resolves the contexts several times and each lookup searches for kubeconfig
+        #: files
         self._choose_way = cache(ContextChoice.to)
         self._named = bool(wanted.networks or wanted.contexts)
         self._preset_names = frozenset(network.name for network in wanted.networks)
         self._documents: dict[str, Network] = {network.name: network for network in wanted.networks}
-        #: presets that were the deployed ones, and so follow later deployments
+        #: presets that matched the deployed network, and are therefore updated after later deployments
         self._followed: set[str] = set()
-        #: built on demand, because the recorded state that arrives a moment later changes the plan
+        #: built lazily, because the recorded state arrives a moment later and changes the plan
         self._facts: dict[str, Callable[[], NetworkFacts]] = {}
         self._texts: dict[str, str] = {}
         self._shown_facts: dict[str, tuple[object, NetworkFacts]] = {}
         self._inventories: dict[str, str] = {}
-        #: the records of each network by the way to their cluster, those that changed last at the end
+        #: each network's records by context, with the most recently changed last
         self._sites: dict[str, dict[ContextChoice, NetworkSite]] = {}
-        #: by network: a context that the user has named holds a copy of it, or is a former member
+        #: an error for each network where a context that the user specified holds a copy of the network or is a former
+        #: member
         self._conflicts: dict[str, BevelError] = {}
         #: the recorded state of each network
         self._founding: dict[str, dict[str, str]] = {}
@@ -135,7 +139,7 @@ class Watching:
     async def __aenter__(self) -> Watching:
         merged = read(self.wanted.kubeconfig)
         for context in self.wanted.contexts:
-            merged.context(context)  # report a wrong name immediately
+            merged.context(context)  # fail early on an unknown context
         if not self._named and not merged.contexts:
             raise explain_missing_contexts(self.wanted.kubeconfig)
         for network in self.wanted.networks:
@@ -151,7 +155,7 @@ class Watching:
 
     def _start_probers(self) -> None:
         if not self._is_single:
-            self._probers.append(asyncio.create_task(self._compare_for_ever()))
+            self._probers.append(asyncio.create_task(self._compare_forever()))
         if self.wanted.probe is not None:
             from bevel_tui.operations.watch.checks import ask_nodes_for_ever, probe_for_ever
 
@@ -161,24 +165,24 @@ class Watching:
             task.add_done_callback(report_task_failure)
 
     async def __aexit__(self, *_: object) -> None:
-        # the checks end first: they use the clients that the clusters' tasks close
+        # stop the checks first, because they use the clients that the cluster tasks close
         await stop_tasks(*self._probers)
         await stop_tasks(*self._tasks.values())
 
     @property
     def kubeconfig(self) -> str | None:
-        """The kubeconfig of all clusters without one of their own."""
+        """The default kubeconfig, for clusters that do not specify their own."""
         return self.wanted.kubeconfig
 
     def networks(self) -> tuple[Network, ...]:
-        """Return the networks that are known now, with the contexts that lead to their clusters from this machine."""
+        """Return the currently known networks, with the contexts that point to their clusters on this machine."""
         return tuple(
             network if self._is_from_preset(network) else self._with_own_contexts(network)
             for network in self._documents.values()
         )
 
     def running_networks(self) -> tuple[Network, ...]:
-        """Return the networks without those that are stopped."""
+        """Return the known networks, excluding stopped ones."""
         snapshot = self.now()
         stopped = {facts.name for facts in snapshot.networks if is_stopped(snapshot, facts)}
         return tuple(network for network in self.networks() if network.name not in stopped)
@@ -193,11 +197,11 @@ class Watching:
         return self._match_feeds(known_network).get(cluster) if known_network is not None else None
 
     def touch(self) -> None:
-        """Report a change outside the clusters, such as the result of a check."""
+        """Signal a change that did not come from a cluster watch, such as a new check result."""
         self._changed.set()
 
     async def settled(self, within: float) -> bool:
-        """Wait until all clusters are read, or for `within` seconds. Return whether all are read."""
+        """Wait up to `within` seconds for all clusters to be read, and return whether they were."""
         with contextlib.suppress(TimeoutError):
             async with logins.time_limit(within):
                 while True:
@@ -208,17 +212,17 @@ class Watching:
         return False
 
     async def read_again(self, within: float) -> None:
-        """List the objects of all clusters again, for at most `within` seconds."""
+        """Relist the objects of all clusters, waiting at most `within` seconds."""
         end_observation()
         async with limit_time(within):
             await gather_or_stop(*(feed.read_again() for feed in self._list_shown_feeds()))
 
     async def snapshots(self, *, patience: float = PATIENCE) -> AsyncGenerator[Snapshot, None]:
-        """Yield snapshots without end. The first one waits `patience` seconds for slow clusters.
+        """Yield snapshots indefinitely. Before the first one, wait up to `patience` seconds for slow clusters.
 
-        Raises BevelError as `refuse_conflicts` does.
+        Raises BevelError if `refuse_conflicts` does.
         """
-        async with limit_time(patience):  # also during a login
+        async with limit_time(patience):  # this limit also applies during a login
             await self.settled(patience)
         last: Snapshot | None = None
         while True:
@@ -233,9 +237,10 @@ class Watching:
                 await asyncio.sleep(DEBOUNCE)
 
     def refuse_conflicts(self) -> None:
-        """Raise BevelError if the user has named a copy or a former member, and no other network is left to show.
+        """Raise BevelError if the user specified a copied or former member cluster, and there is no other network to
+        show.
 
-        A diagnosis of such a cluster would advise starting its nodes, whose keys are in use elsewhere.
+        Diagnosing such a cluster would suggest starting its nodes, even though their keys are in use elsewhere.
         """
         if self._conflicts and self._documents.keys() <= self._conflicts.keys():
             raise next(iter(self._conflicts.values()))
@@ -261,25 +266,28 @@ class Watching:
     def _forget_outdated_answers(self, snapshot: Snapshot, network: NetworkFacts) -> None:
         if at_work(snapshot, network.name):
             self.checks.at_work(network.name)
-            self.nodes.pop(network.name, None)  # they would be outdated when the run ends
+            self.nodes.pop(network.name, None)  # the responses would be stale by the time the run finishes
             self.voters.pop(network.name, None)
-        elif is_stopped(snapshot, network):  # perhaps since its last checks
+        elif is_stopped(snapshot, network):  # it may have stopped since the last checks
             self.checks.forget(network.name)
             self.ledgers = {key: some for key, some in self.ledgers.items() if not key.startswith(f"{network.name}/")}
 
     async def probe(self, network: str | None = None) -> None:
-        """Run the reachability checks of a network (None: of all networks) once."""
+        """Run the reachability checks once for a network, or for all networks if `network` is None."""
         from bevel_tui.operations.watch.checks import ask_nodes_once, probe_once
 
-        await self.settled(PATIENCE)  # the recorded state of a network decides which addresses are checked
+        await self.settled(PATIENCE)  # the network's recorded state determines which addresses are checked
         selected = [running for running in self.running_networks() if network in {None, running.name}]
         await gather_or_stop(
             *(probe_once(self, one) for one in selected), *(ask_nodes_once(self, one.name) for one in selected)
         )
 
     async def investigate(self, within: float) -> None:
-        """Read more about the problems of the clusters, for at most `within` seconds: the programs that should have acted, the
-        logs of components that do not answer, and manual changes, also outside the namespaces of networks."""
+        """Spend up to `within` seconds collecting evidence about the clusters' problems.
+
+        This covers the controllers that should have acted, the logs of unresponsive components, and manual changes,
+        including those outside the networks' namespaces.
+        """
         snapshot = self.now()
         suspects = find_suspects(snapshot)
         async with limit_time(within), asyncio.TaskGroup() as group:
@@ -289,21 +297,21 @@ class Watching:
                 group.create_task(self._compare_cluster(snapshot, feed, feed_suspects.namespaces))
 
     async def compare(self, within: float) -> None:
-        """Search for manual changes in the namespaces of the networks, for at most `within` seconds."""
+        """Look for manual changes in the networks' namespaces, for at most `within` seconds."""
         async with limit_time(within):
             await gather_or_stop(*map(partial(self._compare_cluster, self.now()), self._list_shown_feeds()))
 
-    async def _compare_for_ever(self) -> None:
+    async def _compare_forever(self) -> None:
         await self.settled(PATIENCE)
         while True:
-            await asyncio.sleep(AGED)  # the first frame comes first
-            await self.compare(_COMPARISON)
+            await asyncio.sleep(AGED)  # let the first frame render before comparing
+            await self.compare(_COMPARISON_TIMEOUT)
 
     async def _compare_cluster(
         self, snapshot: Snapshot, feed: ClusterFeed, further_namespaces: Iterable[str] = ()
     ) -> None:
         cluster = snapshot.cluster(feed.name)
-        # during a run, changes may come from it
+        # skip the comparison during a run, because the run itself changes objects
         is_busy = any(at_work(snapshot, network.name) for network in snapshot.networks)
         if feed.client is None or cluster is None or is_busy or not feed.settled.is_set():
             return
@@ -312,7 +320,7 @@ class Watching:
         feed.show_changes(await comparison.update(access, cluster, {*cluster.namespaces, *further_namespaces}))
 
     async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> MutableObject | None:
-        """Return the complete current object, without the values of a Secret; None if it does not exist.
+        """Fetch the complete object with any Secret values hidden, or return None if it does not exist.
 
         Raises BevelError(CLUSTER_UNREACHABLE) if the object cannot be read.
         """
@@ -337,8 +345,10 @@ class Watching:
         tail: int = 200,
         timestamps: bool = False,
     ) -> tuple[str, ...]:
-        """Return the last log lines of a container, with `timestamps` each begins with its time. Raises
-        BevelError(CLUSTER_UNREACHABLE)."""
+        """Return a container's last log lines, each prefixed with its time if `timestamps` is true.
+
+        Raises BevelError(CLUSTER_UNREACHABLE).
+        """
         client = self._find_client(cluster)
         with _explain_failed_read(f"The log for {pod}"):
             return await client.logs(namespace, pod, container, previous=previous, tail=tail, timestamps=timestamps)
@@ -346,15 +356,19 @@ class Watching:
     async def follow(
         self, cluster: str, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
     ) -> AsyncGenerator[str, None]:
-        """Yield the log lines of a container until it ends, with `timestamps` each begins with its time. Raises
-        BevelError(CLUSTER_UNREACHABLE)."""
+        """Stream a container's log lines until it exits, each prefixed with its time if `timestamps` is true.
+
+        Raises BevelError(CLUSTER_UNREACHABLE).
+        """
         client = self._find_client(cluster)
         with _explain_failed_read(f"The log for {pod}"):
             async for line in client.follow_logs(namespace, pod, container, tail=tail, timestamps=timestamps):
                 yield line
 
     async def read_pod_metrics(self, cluster: str, namespace: str) -> list[MutableObject]:
-        """Return the PodMetrics of a namespace. The list is empty without a metrics API, or without the right to read it."""
+        """Return a namespace's PodMetrics, or an empty list if the metrics API is unavailable or the user may not read
+        it.
+        """
         try:
             return list(await self._find_client(cluster).list("metrics.k8s.io/v1beta1", "PodMetrics", namespace))
         except (ApiError, BevelError):
@@ -374,7 +388,7 @@ class Watching:
             return
         feed = ClusterFeed(
             way,
-            self._connect_and_ask if self._is_single else self.wanted.connect,
+            self._connect_and_prefetch if self._is_single else self.wanted.connect,
             changed=self._changed.set,
             inventory=partial(self._update_records, way),
             follows_changes=not self._is_single,
@@ -383,15 +397,15 @@ class Watching:
         self.feeds[way] = feed
         self._tasks[way] = asyncio.create_task(feed.run(), name=f"feed {context}")
 
-    async def _connect_and_ask(self, context: str, kubeconfig: str | None) -> KubeClient:
-        """Prefetch in parallel what a feed reads one request after the other."""
+    async def _connect_and_prefetch(self, context: str, kubeconfig: str | None) -> KubeClient:
+        """Connect to a cluster, and prefetch in parallel the lists that the feed would otherwise request one by one."""
         client = await self.wanted.connect(context, kubeconfig)
         if is_caching(client):
-            self._probers.append(asyncio.create_task(_ask_first_questions(client)))
+            self._probers.append(asyncio.create_task(_prefetch_lists(client)))
         return client
 
     def _update_records(self, way: ContextChoice, histories: Mapping[str, StoredHistory]) -> None:
-        """Take the records that a cluster has now, and show each network as its members describe it."""
+        """Store a cluster's current records, and update each network from the records of its member clusters."""
         feed = self.feeds[way]
         for name in {*self._sites, *histories}:
             sites = self._sites.setdefault(name, {})
@@ -430,7 +444,7 @@ class Watching:
         return {self._choose_way(context, self.wanted.kubeconfig) for context in self.wanted.contexts}
 
     def _add_found_networks(self, inventories: dict[str, str], founding: dict[str, dict[str, str]]) -> None:
-        """Add the networks whose inventories were found in a cluster. `founding` has their recorded states."""
+        """Add the networks whose inventories were found in a cluster. `founding` holds their recorded state."""
         for name, recorded in founding.items():
             if self._founding.get(name) != recorded:
                 self._founding[name] = recorded
@@ -490,12 +504,14 @@ class Watching:
         return network.name in self._preset_names
 
     def _match_feeds(self, network: Network) -> dict[str, ClusterFeed]:
-        """Return the observed clusters of a network by their names in it."""
+        """Return a network's observed clusters, keyed by their names in the network."""
         ways = self._list_ways(network)
         return match_clusters(network.name, ways, tuple(self.feeds.values()), certain=self._is_from_preset(network))
 
     def _with_own_contexts(self, network: Network) -> Network:
-        """Return a network from an inventory, which another person may have written, with the contexts of this user."""
+        """Return the network with this user's contexts in place of those in the inventory, which someone else may have
+        written.
+        """
         ways = {
             name: {"context": feed.context, "kubeconfig": feed.own_kubeconfig or None}
             for name, feed in self._match_feeds(network).items()
@@ -504,13 +520,15 @@ class Watching:
         return network if clusters == network.clusters else network.model_copy(update={"clusters": clusters})
 
     def _list_shown_feeds(self) -> tuple[ClusterFeed, ...]:
-        """Return the clusters of the snapshot: those of networks, and those of the contexts that the user named."""
+        """Return the feeds to include in the snapshot: the networks' clusters, and any contexts that the user
+        specified.
+        """
         used = {id(feed) for network in self._documents.values() for feed in self._match_feeds(network).values()}
         named_ways = self._list_named_ways()
         return tuple(feed for way, feed in self.feeds.items() if id(feed) in used or way in named_ways)
 
     def _update_feeds(self) -> None:
-        """Set the name of each cluster in the snapshot, and the relevant namespaces."""
+        """Update each feed's cluster name and the namespaces it keeps."""
         roles = {name: self._match_feeds(network) for name, network in self._documents.items()}
         names = snapshot_names(roles.values(), tuple(self.feeds.values()))
         for feed in self.feeds.values():
@@ -522,7 +540,7 @@ class Watching:
             feed.keep(frozenset(namespaces) or self.wanted.namespaces or None)
 
     def names(self, network: str) -> dict[str, str]:
-        """Return the names of a network's clusters in the snapshot, by their names in the network."""
+        """Map the cluster names that a network uses to the cluster names in the snapshot."""
         known_network = self._documents.get(network)
         if known_network is None:
             return {}
@@ -532,9 +550,9 @@ class Watching:
         return names | {name: feed.name for name, feed in self._match_feeds(known_network).items()}
 
     def describe(self, network: str) -> NetworkFacts:
-        """Return the recorded facts of a network, with the names and contexts of the snapshot's clusters.
+        """Return a network's recorded facts, using the snapshot's cluster names and contexts.
 
-        Without a change, it is the same object as before, because snapshots are compared.
+        If nothing has changed, the same object is returned as before, because snapshots are compared to detect changes.
         """
         original = self._facts[network]()
         names = self.names(network)
@@ -554,20 +572,23 @@ def _explain_failed_read(subject: str) -> Iterator[None]:
         raise BevelError(Code.CLUSTER_UNREACHABLE, f"{subject} cannot be read: {error.message}") from None
 
 
-async def _ask_first_questions(client: CachingClient) -> None:
-    limit = asyncio.Semaphore(_AT_ONCE)
+async def _prefetch_lists(client: CachingClient) -> None:
+    limit = asyncio.Semaphore(_MAX_CONCURRENT_LISTS)
 
-    async def ask(api_version: str, kind: str, namespace: str | None) -> None:
+    async def prefetch(api_version: str, kind: str, namespace: str | None) -> None:
         async with limit:
             await client.prefetch_list(Selection(api_version, kind, namespace))
 
     kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
-    lists = starmap(ask, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
+    lists = starmap(prefetch, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
     await gather_outcomes([simulation_of(client), *lists])
 
 
 def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]) -> set[str]:
-    """Return a network's namespaces in a cluster. If only some are `wanted`, those of other organizations are left out."""
+    """Return a network's namespaces in a cluster.
+
+    If `wanted` is not empty, other organizations' namespaces are omitted.
+    """
     namespaces = set(facts.namespaces.get(cluster, ()))
     if not wanted:
         return namespaces
@@ -577,7 +598,7 @@ def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]
 
 
 def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerFigures, ...]) -> tuple[LedgerFigures, ...]:
-    """Return the figures of a snapshot's checks, with those of the `metrics` in their place where a node has both."""
+    """Merge the figures from a snapshot's checks with `metrics`, preferring the metrics where a node has both."""
     by_node = {(one.network, one.organization, one.node, one.channel): one for one in snapshot.ledgers}
     with_metrics = replace(snapshot, ledgers=(*metrics, *snapshot.ledgers))
     for network in snapshot.networks:
@@ -586,7 +607,9 @@ def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerFigures, ...]) -> tupl
                 key = (network.name, figures.organization, figures.node, figures.channel)
                 checked = by_node.get(key, figures)
                 heights = [height for height in (figures.height, checked.height) if height is not None]
-                is_searching = figures.peers == 0 and figures.asked < state.settled  # no problem yet
+                is_searching = (
+                    figures.peers == 0 and figures.asked < state.settled
+                )  # still looking for peers, so not a problem yet
                 by_node[key] = replace(
                     figures,
                     height=max(heights, default=None),
@@ -611,9 +634,10 @@ def _is_different(last: Snapshot, current: Snapshot) -> bool:
 async def take_snapshot(
     wanted: WatchScope, *, within: float = 15.0, probe: bool = False, show: Callable[[Snapshot], None] | None = None
 ) -> Snapshot:
-    """Return one complete snapshot. All responding clusters are read, with the logs of failing containers.
+    """Return one complete snapshot of all responding clusters, including the logs of failing containers.
 
-    `show` gets incomplete snapshots in the meantime. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if no network is found.
+    `show` is called with partial snapshots in the meantime. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if
+    no network is found.
     """
     with share_connections():
         return await _read_once(wanted, within, probe, show)
@@ -622,21 +646,21 @@ async def take_snapshot(
 async def _read_once(
     wanted: WatchScope, within: float, probe: bool, show: Callable[[Snapshot], None] | None
 ) -> Snapshot:
-    async with Watching(wanted, is_single=True) as watching, run_tasks(_show_meanwhile(watching, show)):
+    async with Watching(wanted, is_single=True) as watching, run_tasks(_show_partial_snapshots(watching, show)):
         await watching.settled(within)
         watching.refuse_conflicts()
         from bevel_tui.operations.watch.checks import examine_once
         from bevel_tui.operations.watch.network_verdict import read_verdict
 
         running = watching.running_networks()
-        # a stopped network whose data is gone only matters to somebody who names it
-        judged = watching.networks() if wanted.networks else running
-        verdicts, are_well, _ = await gather_or_stop(
-            gather_or_stop(*(read_verdict(watching, network, within) for network in judged)),
+        # report data loss in a stopped network only if the user asked for that network
+        to_check = watching.networks() if wanted.networks else running
+        verdicts, health_results, _ = await gather_or_stop(
+            gather_or_stop(*(read_verdict(watching, network, within) for network in to_check)),
             gather_or_stop(*(examine_once(watching, network) for network in running if probe)),
             watching.compare(within),
         )
-        if not all(are_well):  # the cause may be a change since the objects were listed
+        if not all(health_results):  # the cause may be a change made after the objects were listed
             await watching.read_again(5.0)
         snapshot = await complete_snapshot(watching)
         failures = [read_last_failure(network.name, watching.names(network.name)) for network in running]
@@ -646,14 +670,14 @@ async def _read_once(
     return snapshot
 
 
-async def _show_meanwhile(watching: Watching, show: Callable[[Snapshot], None] | None) -> None:
+async def _show_partial_snapshots(watching: Watching, show: Callable[[Snapshot], None] | None) -> None:
     if show is not None:
         async for snapshot in watching.snapshots(patience=0.5):
             show(snapshot)
 
 
 async def complete_snapshot(watching: Watching) -> Snapshot:
-    """Return the snapshot of a watch after all that its problems require has been read."""
+    """Read the logs and other evidence for the current problems, then return the watch's snapshot."""
     for feed in watching.feeds.values():
         await feed.details_read(5.0)
     await watching.investigate(5.0)
@@ -661,7 +685,7 @@ async def complete_snapshot(watching: Watching) -> Snapshot:
 
 
 def nothing_found(watching: Watching) -> BevelError:
-    """Return the error for a kubeconfig without networks, with a line for each context."""
+    """Return the error for a kubeconfig in which no network was found, with one line of detail per context."""
     lines = tuple(f"{feed.context}: {feed.access.message or feed.silent}" for feed in watching.feeds.values())
     unusable = [feed for feed in watching.feeds.values() if feed.access.state != "ok"]
     remedy = _advise_on_access(unusable)

@@ -1,6 +1,7 @@
-"""Snapshot of one cluster, kept current by watches. The connection is opened again after every failure.
+"""Keep the snapshot of one cluster up to date using watches, reconnecting after every failure.
 
-A cluster that does not respond is a state of its snapshot and not an error, so the other clusters are still observed.
+An unresponsive cluster is recorded as a state in its snapshot instead of raising an error, so that the other clusters
+are still observed.
 """
 
 from __future__ import annotations
@@ -43,29 +44,30 @@ from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Wo
 from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
-#: seconds between two attempts to connect: minimum and maximum
-_FIRST = 2.0
-_LONGEST = 30.0
-#: timeout in seconds for a connection and the first response
+#: minimum and maximum delay in seconds between connection attempts
+_MIN_RETRY_DELAY = 2.0
+_MAX_RETRY_DELAY = 30.0
+#: timeout in seconds for connecting and receiving the first response
 _PATIENCE = 12.0
-#: seconds between two measurements of the API's latency
-_SURVEY = 10.0
-#: seconds for which the measurements of a pod are current
-_MEASURED = 8.0
-#: parallel lists in a cluster. Each further one needs a TLS handshake, which costs more than most lists
+#: seconds between measurements of the API latency
+_RECHECK_INTERVAL = 10.0
+#: how many seconds a pod's measurements remain valid
+_MEASUREMENT_TTL = 8.0
+#: concurrent list requests per cluster; each extra connection needs a TLS handshake, which takes longer than most lists
 _LISTS_AT_ONCE = 8
 _SYSTEM = "kube-system"
-#: programs that serve all namespaces
-_FOR_ALL = frozenset({"external-dns", "emissary-ingress", "edge-stack"})
+#: controllers that serve all namespaces
+_CLUSTER_WIDE_CONTROLLERS = frozenset({"external-dns", "emissary-ingress", "edge-stack"})
 T = TypeVar("T")
 Connect = Callable[[str, str | None], Awaitable[KubeClient]]
 
 
 class ClusterFeed:
-    """Current state of the cluster that one way leads to.
+    """Tracks the current state of the cluster behind one kubeconfig context.
 
-    `changed` is called when its snapshot changes, `inventory` when its inventories or the recorded states of its networks change. Objects in `namespaces` are
-    kept; None: all objects, because no network is known in the cluster. Without `follows_changes`, objects are listed and not watched.
+    `changed` is called when the snapshot changes, and `inventory` when the cluster's inventories or recorded network
+    state change. Only objects in `namespaces` are kept. It is None if the cluster has no known network, in which case
+    all objects are kept. If `follows_changes` is false, objects are listed once instead of watched.
     """
 
     def __init__(
@@ -81,20 +83,20 @@ class ClusterFeed:
         self.context = way.context
         #: name of the cluster in the snapshot
         self.name = way.context
-        #: kubeconfig that only this cluster uses; empty: the one of all clusters
+        #: the kubeconfig specific to this cluster, or empty if it uses the default
         self.own_kubeconfig = ""
-        #: names of the cluster in the networks that it is a member of, by network; the watch sets them
+        #: the cluster's name in each network that it belongs to; set by the watch
         self.roles: dict[str, str] = {}
-        #: number of kinds that could not be read when all were requested
+        #: number of kinds that could not be read during the last full listing
         self.limits = 0
         self.namespaces: frozenset[str] | None = None
         self.client: KubeClient | None = None
         self.access = Access("connecting", "not connected yet")
         self.simulated = False
-        #: reason why no network is known in the cluster
+        #: the explanation to show if no network is found in the cluster
         self.silent = "no network"
         self.external_dns = False
-        #: set when all existing objects are read, or cannot be read
+        #: set once all existing objects have been read, or reading has failed
         self.settled = asyncio.Event()
         self._connect = connect
         self._follows_changes = follows_changes
@@ -103,11 +105,11 @@ class ClusterFeed:
         self._inventory = inventory
         self._objects: dict[str, dict[tuple[str, str], Object]] = {}
         self._tuples: dict[str, tuple[Object, ...]] = {}
-        #: kinds that may not be read, with the namespace (None: the whole cluster) and the server's message
+        #: the kinds that the user may not read, with the namespace (None for cluster-wide) and the server's message
         self._refused: dict[WatchedKind, tuple[str | None, str]] = {}
         self._logs = container_logs.ContainerLogs()
         self._running = container_logs.RunningLogs()
-        self._words: dict[str, str] = {}
+        self._helm_descriptions: dict[str, str] = {}
         self._certificates: dict[str, tuple[CertificateFacts, ...]] = {}
         self._vaults: dict[str, VaultHealth] = {}
         self._changes: tuple[ChangedObject, ...] = ()
@@ -126,9 +128,8 @@ class ClusterFeed:
     # ------------------------------------------------------------ snapshot
 
     def snapshot(self, *, aged: float) -> ClusterSnapshot:
-        """Return the current snapshot.
-
-        It is the same object as before if nothing has changed for less than `aged` seconds.
+        """Return the current snapshot, reusing the previous one if nothing has changed and it is less than `aged`
+        seconds old.
         """
         skew = self.access.skew or 0.0
         cluster_time = time.time() + (skew if abs(skew) > 2 else 0.0)
@@ -149,7 +150,7 @@ class ClusterFeed:
             self.context,
             self.access,
             {watched.kind: message for watched, (_, message) in self._refused.items() if not watched.extra},
-            release_and_vault_details.read_releases(self._tuples, self._words),
+            release_and_vault_details.read_releases(self._tuples, self._helm_descriptions),
             tuple(fact for facts in self._certificates.values() for fact in facts),
             tuple(self._vaults.values()),
             self.simulated,
@@ -161,7 +162,7 @@ class ClusterFeed:
         )
 
     def _log_lines(self) -> dict[str, tuple[str, ...]]:
-        """Return the last log lines by container: of running components, and of failed containers that are not ready."""
+        """Return the last log lines by container, for running components and for failed containers that are not ready."""
         pods = self._objects.get("Pod", {})
         lines_by_container = dict(self._running.lines)
         for key, lines in self._logs.lines.items():
@@ -172,7 +173,7 @@ class ClusterFeed:
         return lines_by_container
 
     def keep(self, namespaces: frozenset[str] | None) -> None:
-        """Set the namespaces whose objects are kept. If there are new ones, the cluster is read again."""
+        """Set the namespaces whose objects are kept. Adding a namespace causes the cluster to be read again."""
         if namespaces == self.namespaces:
             return
         last_namespaces = self.namespaces
@@ -184,28 +185,28 @@ class ClusterFeed:
         self._report_change()
 
     async def read_again(self) -> None:
-        """List all objects again, and wait for them. A cluster that does not respond keeps its state."""
+        """Relist all objects and wait for the result. An unresponsive cluster keeps its current state."""
         if self.client is not None and self.settled.is_set():
-            await self._details_done.wait()  # otherwise their reading would be cancelled
+            await self._details_done.wait()  # relisting would cancel the details that are still being read
             self.settled.clear()
             self._details_done.clear()
             self._refilter.set()
             await self.settled.wait()
 
     async def details_read(self, within: float) -> None:
-        """Wait until logs and other details of the current objects are read, at most `within` seconds."""
+        """Wait up to `within` seconds for the logs and other details of the current objects to be read."""
         if self.client is not None:
             async with limit_time(within):
                 await self._details_done.wait()
 
     def show_changes(self, changes: tuple[ChangedObject, ...]) -> None:
-        """Put the objects that differ from their releases into the snapshot."""
+        """Update the snapshot with the objects that differ from their releases."""
         if changes != self._changes:
             self._changes = changes
             self._report_change()
 
     async def investigate(self, suspects: Suspects) -> None:
-        """Read more about the problems of the cluster. Raises no errors."""
+        """Collect additional evidence about the cluster's problems. Errors are ignored."""
         if self.client is None:
             return
         await gather_or_stop(self._read_evidence(self.client, suspects), self.measure(suspects.path_pods))
@@ -217,9 +218,12 @@ class ClusterFeed:
             self._report_change()
 
     async def measure(self, pods: Sequence[PathPod]) -> None:
-        """Put the measurements of these pods into the snapshot, unless it has current ones. Without pods, remove them."""
-        uids = {one.pod.uid for one in pods}
-        is_current = uids and uids <= self._measured_uids and time.monotonic() - self._measured_at < _MEASURED
+        """Add measurements for these pods to the snapshot, unless it already has recent ones.
+
+        Pass no pods to clear them.
+        """
+        uids = {path_pod.pod.uid for path_pod in pods}
+        is_current = uids and uids <= self._measured_uids and time.monotonic() - self._measured_at < _MEASUREMENT_TTL
         if self.client is None or is_current:
             return
         measurements = await measure_pods(self.client, pods)
@@ -233,17 +237,17 @@ class ClusterFeed:
         self._snapshot = None
         self._changed()
 
-    # ------------------------------------------------------------ life
+    # ------------------------------------------------------------ lifecycle
 
     async def run(self) -> None:
-        """Connect and watch without end. Connect again after each failure."""
-        wait = _FIRST
+        """Connect and watch indefinitely, reconnecting after each failure."""
+        wait = _MIN_RETRY_DELAY
         while True:
             try:
                 async with time_limit(_PATIENCE):
                     self.client = await self._connect(self.context, self.way.kubeconfig)
                     self.access = await measure_access(self.client)
-                wait = _FIRST
+                wait = _MIN_RETRY_DELAY
                 await self._watch_cluster(self.client)
             except BevelError as error:
                 self.access = describe_unusable_access(error)
@@ -251,7 +255,7 @@ class ClusterFeed:
                 self.access = Access(error.state, error.message, self.client.server if self.client else "")
             except TimeoutError:
                 self.access = Access("unreachable", f"no response within {_PATIENCE:.0f} s")
-            except Exception as error:  # show the error, because a cluster that is not read would have no findings
+            except Exception as error:  # report the error, because an unread cluster would otherwise have no findings
                 message = ". ".join(report_bug(error))
                 self.access = Access("broken", message, self.client.server if self.client else "")
             finally:
@@ -262,12 +266,13 @@ class ClusterFeed:
             self.settled.set()
             self._report_change()
             await asyncio.sleep(wait)
-            # asking for an unfinished login starts no plugin, and the user may finish it at any moment
-            wait = _FIRST if self.access.state == "login" else min(wait * 2, _LONGEST)
+            # no backoff during a pending login: checking it does not start a plugin, and the user may finish it at any
+            # moment
+            wait = _MIN_RETRY_DELAY if self.access.state == "login" else min(wait * 2, _MAX_RETRY_DELAY)
 
     async def _watch_cluster(self, client: KubeClient) -> None:
         """Watch the cluster until the connection fails. Raises ApiError."""
-        await self._inventories(client)
+        await self._read_inventories(client)
         while True:
             self._broken.clear()
             self._refilter.clear()
@@ -279,11 +284,11 @@ class ClusterFeed:
                 await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             for task in tasks:
                 if not task.cancelled():
-                    task.result()  # raises its error
+                    task.result()  # re-raises the task's exception
             if self._broken.is_set():
                 raise ApiError(0, "Unreachable", f"{client.server} is no longer responding")
 
-    async def _inventories(self, client: KubeClient) -> None:
+    async def _read_inventories(self, client: KubeClient) -> None:
         """Read the networks that have records in the cluster. Missing permissions are not an error."""
         try:
             config_maps = await client.list("v1", "ConfigMap", HOME)
@@ -309,16 +314,16 @@ class ClusterFeed:
             self._report_change()
 
     async def _follow(self, client: KubeClient, watched: WatchedKind, synced: asyncio.Event) -> None:
-        """Watch one kind in all namespaces or, if that is not permitted, in each relevant namespace."""
+        """Watch one kind cluster-wide or, if that is forbidden, in each relevant namespace."""
         try:
             await self._watch_objects(client, watched, watched.place, synced)
         except ApiError as error:
             if error.status in {0, 401}:
-                self._broken.set()  # the next connection tells why
+                self._broken.set()  # reconnecting will reveal the reason
             elif error.status == 403 and watched.namespaced and not watched.place and self.namespaces:
                 await self._watch_each_namespace(client, watched, synced)
             elif error.status == 404:
-                await self._until_defined(watched, synced)
+                await self._wait_for_definition(watched, synced)
             else:
                 self._refused[watched] = (watched.place, error.message)
                 self._forget_kind(watched.kind)
@@ -327,12 +332,12 @@ class ClusterFeed:
             self._report_change()
 
     async def _watch_each_namespace(self, client: KubeClient, watched: WatchedKind, synced: asyncio.Event) -> None:
-        """Watch a kind in every relevant namespace. If some of them may not be read, the kind is marked as incomplete."""
+        """Watch a kind in each relevant namespace. If any namespace is forbidden, the kind is marked as incomplete."""
         places = sorted(self.namespaces or ())
         events = [asyncio.Event() for _ in places]
         refusals: dict[str, str] = {}
 
-        async def one(place: str, event: asyncio.Event) -> None:
+        async def watch_namespace(place: str, event: asyncio.Event) -> None:
             try:
                 await self._watch_objects(client, watched, place, event)
             except ApiError as error:
@@ -345,7 +350,7 @@ class ClusterFeed:
 
         async with asyncio.TaskGroup() as group:
             for place, event in zip(places, events, strict=True):
-                group.create_task(one(place, event))
+                group.create_task(watch_namespace(place, event))
             await gather_or_stop(*(event.wait() for event in events))
             if refusals:
                 self._refused[watched] = next(iter(refusals.items()))
@@ -358,8 +363,8 @@ class ClusterFeed:
         self._objects.pop(kind, None)
         self._tuples.pop(kind, None)
 
-    async def _until_defined(self, watched: WatchedKind, synced: asyncio.Event) -> None:
-        """Wait until the definition of an unknown kind exists, then start all watches again."""
+    async def _wait_for_definition(self, watched: WatchedKind, synced: asyncio.Event) -> None:
+        """Wait for the CustomResourceDefinition of an unknown kind to be established, then restart all watches."""
         self._forget_kind(watched.kind)
         synced.set()
         while not any(
@@ -374,7 +379,7 @@ class ClusterFeed:
         self, client: KubeClient, watched: WatchedKind, place: str | None, synced: asyncio.Event
     ) -> None:
         objects = self._objects.setdefault(watched.kind, {})
-        #: at the end of the list, these were deleted while the watch was interrupted
+        #: any keys left when the list completes were deleted while the watch was interrupted
         missing = {key for key in objects if place in {None, key[0]}}
         stream = client.watch(watched.api_version, watched.kind, place, metadata_only=watched.metadata_only)
         async for change, obj in _limit_first_item(stream, self._list_limit):
@@ -385,20 +390,20 @@ class ClusterFeed:
                 synced.set()
                 self._report_change()
                 if not self._follows_changes:
-                    await asyncio.Future()  # the stream only opens its watch when it is read further
+                    await asyncio.Future()  # block forever, because reading further would start the watch
                 continue
             obj["kind"] = watched.kind
             key = (obj["metadata"].get("namespace", ""), obj["metadata"]["name"])
             missing.discard(key)
             if synced.is_set() and (watched.kind, key[0]) == ("ConfigMap", HOME):
-                await self._inventories(client)
+                await self._read_inventories(client)
             if self._store_object(objects, key, obj, is_deleted=change == "DELETED") and synced.is_set():
                 self._report_changed_kind(watched.kind)
 
     def _store_object(
         self, objects: dict[tuple[str, str], Object], key: tuple[str, str], obj: MutableObject, *, is_deleted: bool
     ) -> bool:
-        """Return whether the snapshot changes."""
+        """Store or remove an object, and return whether this changed the snapshot."""
         if not is_deleted and self._is_relevant(KubeObject(obj)):
             objects[key] = reduce_object(obj)
             return True
@@ -423,13 +428,13 @@ class ClusterFeed:
 
     async def _recheck_access(self, client: KubeClient) -> None:
         while True:
-            await asyncio.sleep(_SURVEY)
+            await asyncio.sleep(_RECHECK_INTERVAL)
             self.access = await measure_access(client)
             if await self._can_read_again(client):
                 self._refilter.set()
 
     async def _can_read_again(self, client: KubeClient) -> bool:
-        """Whether a kind that could not be read can be read now, because permissions were added."""
+        """Return whether a previously forbidden kind can now be read, because permissions were granted."""
         for watched, (place, _) in tuple(self._refused.items()):
             with contextlib.suppress(ApiError):
                 await client.list(watched.api_version, watched.kind, place, fields="metadata.name=nothing")
@@ -437,7 +442,7 @@ class ClusterFeed:
         return False
 
     async def _read_details(self, client: KubeClient) -> None:
-        """Read logs, Helm's descriptions, certificates and Vault's health whenever the snapshot requires it."""
+        """Read logs, Helm's failure descriptions, certificates and Vault's health whenever the snapshot needs them."""
         await self.settled.wait()
         due = 0.0
         while True:
@@ -449,13 +454,13 @@ class ClusterFeed:
             updated |= await self._read_helm_errors(client, snapshot)
             updated |= await self._read_certificates(client, snapshot)
             if time.monotonic() >= due:
-                due = time.monotonic() + _SURVEY
+                due = time.monotonic() + _RECHECK_INTERVAL
                 updated |= await self._read_vault_health(release_and_vault_details.list_vault_addresses(pods))
             if updated:
                 self._report_change()
             self._details_done.set()
             await asyncio.sleep(0.2)
-            async with limit_time(_SURVEY):
+            async with limit_time(_RECHECK_INTERVAL):
                 await self._details.wait()
 
     async def _read_helm_errors(self, client: KubeClient, snapshot: ClusterSnapshot) -> bool:
@@ -463,8 +468,8 @@ class ClusterFeed:
         for release in snapshot.releases:
             record = f"{SECRET_PREFIX}{release.name}.v{release.revision}"
             key = f"{release.namespace}/{record}"
-            if release.status == "failed" and key not in self._words:
-                self._words[key] = await release_and_vault_details.read_helm_description(
+            if release.status == "failed" and key not in self._helm_descriptions:
+                self._helm_descriptions[key] = await release_and_vault_details.read_helm_description(
                     client, release.namespace, record
                 )
                 updated = True
@@ -483,7 +488,7 @@ class ClusterFeed:
 
     async def _read_vault_health(self, addresses: dict[str, set[str]]) -> bool:
         if self.simulated:
-            return False  # a simulated Vault's address does not respond; the logs of its pods show errors
+            return False  # a simulated Vault has no reachable address, so its errors only show up in pod logs
         health = await gather_or_stop(*starmap(release_and_vault_details.vault_health, addresses.items()))
         last_vaults = self._vaults
         self._vaults = {vault.address: vault for vault in health}
@@ -491,7 +496,7 @@ class ClusterFeed:
 
 
 async def _limit_first_item(stream: AsyncIterator[T], limit: asyncio.Semaphore) -> AsyncIterator[T]:
-    """Yield the items of a watch. The first one, which needs the whole list, is read within `limit`."""
+    """Yield the items of a watch, holding `limit` only for the first item, which requires a full list request."""
     async with limit:
         first = await anext(stream)
     yield first
@@ -500,14 +505,14 @@ async def _limit_first_item(stream: AsyncIterator[T], limit: asyncio.Semaphore) 
 
 
 def _affects_others(obj: KubeObject) -> bool:
-    """Whether an object outside the namespaces of the networks can matter to them."""
-    if obj.kind == "Lease" or (obj.kind, obj.namespace) == ("ConfigMap", HOME):  # the records of networks
+    """Return whether an object outside the networks' namespaces can affect the networks."""
+    if obj.kind == "Lease" or (obj.kind, obj.namespace) == ("ConfigMap", HOME):  # the networks' records
         return True
     if obj.namespace == _SYSTEM:  # the cluster's DNS and other services that all pods depend on
         is_failing_pod = obj.kind == "Pod" and not obj.is_ready and obj.phase != "Succeeded"
         return is_failing_pod or obj.kind in {"Deployment", "DaemonSet", "Service", "EndpointSlice"}
-    if obj.kind in PROGRAMS:  # programs that create DNS records or serve routes for all namespaces
+    if obj.kind in PROGRAMS:  # controllers that create DNS records or serve routes for all namespaces
         names = {obj.name, obj.labels.get("app.kubernetes.io/name")}
-        return bool(names & _FOR_ALL) or has_stopped_serving(Workload(obj))
-    # admission and conversion webhooks may run in any namespace, and routes there may use the same host names
+        return bool(names & _CLUSTER_WIDE_CONTROLLERS) or has_stopped_serving(Workload(obj))
+    # admission and conversion webhooks can run in any namespace, and routes in any namespace can use the same hostnames
     return obj.kind in {"EndpointSlice", "Service", *ROUTES}

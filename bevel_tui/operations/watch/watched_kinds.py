@@ -1,8 +1,8 @@
-"""Kinds in a snapshot, with one list-and-watch per kind and cluster, and the fields of their objects that are kept.
+"""Define which kinds a snapshot watches, and which fields of their objects it keeps.
 
-Diagnosis reads only some fields. The others are removed in place, before an object is stored. Bevel's pods contain
-whole shell scripts in their arguments, and with thousands of pods these would fill the memory. The complete object is
-read again when the user wants to see it.
+Diagnosis only reads some fields, so the rest are removed in place before an object is stored. Bevel's pods have entire
+shell scripts in their arguments, which would exhaust memory with thousands of pods. The full object is fetched again
+when the user asks to see it.
 """
 
 from __future__ import annotations
@@ -28,10 +28,11 @@ from bevel_tui.records.objects import (
 
 
 class WatchedKind(NamedTuple):
-    """One watched kind.
+    """A kind of object to watch.
 
-    `metadata_only`: the server sends only the metadata, so that values of Secrets are not transferred. `place`: the only
-    relevant namespace. `extra`: the kind only helps to explain problems, so missing permissions are not reported.
+    With `metadata_only`, the server sends only metadata, so Secret values are never transferred. `place` limits the
+    watch to one namespace. `extra` marks a kind that only helps to explain problems, so missing permissions for it are
+    not reported.
     """
 
     api_version: str
@@ -42,7 +43,7 @@ class WatchedKind(NamedTuple):
     extra: bool = False
 
 
-#: annotation of Helm with the name of the release; kept on objects of Flux, whose records may be in another namespace
+#: Helm's annotation for the release name; kept on Flux-managed objects, whose Helm records may be in another namespace
 HELM_RELEASE = "meta.helm.sh/release-name"
 _ADMISSION = "admissionregistration.k8s.io/v1"
 
@@ -124,20 +125,23 @@ _POD = (
 )
 _POD_STATUS = ("phase", "conditions", "containerStatuses", "initContainerStatuses", "reason", "message", "startTime")
 _VOLUME_SOURCES = frozenset({"persistentVolumeClaim", "secret", "configMap", "hostPath"})
-_ABOUT = ("kind", "name", "namespace", "uid", "fieldPath")
-#: environment variables without secrets that show which service a pod connects to
+_INVOLVED_OBJECT_FIELDS = ("kind", "name", "namespace", "uid", "fieldPath")
+#: non-secret environment variables that show which service a pod connects to
 _ENV = frozenset({"VAULT_ADDR", "vault_address"})
 
-#: arguments that define the DNS records of an external-dns
+#: arguments that define which DNS records an external-dns instance owns
 _SCOPE_ARGUMENTS = frozenset({"--txt-owner-id", "--domain-filter"})
-#: arguments with which external-dns or an ingress controller ignores objects
+#: arguments that make external-dns or an ingress controller ignore objects
 _FILTER_ARGUMENT = re.compile(
     r"--(?:dry-run(?:=true)?|(?:(?:annotation|label|service-type)-filter|exclude-domains|(?:watch-)?namespace(?:-whitelist|-blacklist)?)=.{1,200})$"
 )
 
 
 def reduce_object(obj: MutableObject) -> MutableObject:
-    """Remove the fields of an object that no rule reads, in place. Values of Secrets and ConfigMaps are always removed."""
+    """Strip the fields that no diagnosis rule reads from an object, in place.
+
+    Secret and ConfigMap values are always removed.
+    """
     view = KubeObject(obj)
     annotations = {intern(key): value for key, value in view.annotations.items() if _is_kept_annotation(view, key)}
     _reduce_metadata(obj)
@@ -149,7 +153,10 @@ def reduce_object(obj: MutableObject) -> MutableObject:
 
 
 def _is_kept_annotation(obj: KubeObject, key: str) -> bool:
-    """Services and routes keep those that define their DNS names, their IngressClass and their health probes."""
+    """Return whether to keep an annotation.
+
+    Services and routes keep the annotations that define their DNS names, IngressClass and health probes.
+    """
     if key == HELM_RELEASE:
         return FLUX_NAME in obj.labels
     is_routing = key.startswith(("external-dns.", "kubernetes.io/ingress.class")) or "health-probe" in key
@@ -164,15 +171,16 @@ def _reduce_metadata(obj: MutableObject) -> None:
         meta["ownerReferences"] = [{key: owner.get(key) for key in ("kind", "name", "controller")} for owner in owners]
 
 
-#: fields of other kinds that link their objects to those of a network. None of them contains a secret
+#: non-secret fields that link objects of other kinds to a network's objects
 _LINKS = ("dnsName", "group", "secretName", "service", "signerName", "targetNamespace", "type", "username", "version")
-#: fields that refer to another object. They may also have a template with values, so only `_REFERENCE` is kept of them
+#: fields that refer to another object; they can also hold a template with values, so only the `_REFERENCE` keys are
+#: kept
 _REFERENCES = ("chartRef", "destination", "secretStoreRef", "sourceRef", "target")
 _REFERENCE = ("kind", "name", "namespace")
 
 
 def reduce_related(obj: MutableObject) -> MutableObject:
-    """Remove everything except the metadata, the status and the links of an object of any kind, in place."""
+    """Strip an object of any kind down to its metadata, status and links to other objects, in place."""
     _reduce_metadata(obj)
     _keep_fields(obj, ("apiVersion", "kind", "metadata", "spec", "status"))
     _keep_links(get_mutable(obj, "spec"))
@@ -189,26 +197,29 @@ def _keep_links(spec: MutableObject, *other_fields: str) -> None:
 
 
 def reduce_to_identity(obj: MutableObject) -> MutableObject:
-    """Remove everything except the object's identity, which the watch needs, in place."""
+    """Strip an object down to the identifying fields that the watch needs, in place."""
     _keep_fields(get_mutable(obj, "metadata"), ("name", "namespace", "resourceVersion"))
     _keep_fields(obj, ("apiVersion", "kind", "metadata"))
     return obj
 
 
 def is_definition_of(definition: KubeObject, api_version: str, kind: str) -> bool:
-    """Whether a CustomResourceDefinition defines a kind, in any version."""
+    """Return whether a CustomResourceDefinition defines the given kind, in any version."""
     return definition.spec.text("names", "kind") == kind and api_version.startswith(f"{definition.spec.text('group')}/")
 
 
 def _keep_fields(tree: MutableObject, fields: tuple[str, ...]) -> None:
-    """Keep only these fields, in place. The new dictionary shares its keys with other objects and has no spare capacity."""
+    """Keep only the given fields, in place.
+
+    To save memory, the dict is rebuilt with shared keys and no spare capacity.
+    """
     kept_fields = {field: tree[field] for field in fields if field in tree}
     tree.clear()
     tree.update(kept_fields)
 
 
 def _list_mutable(tree: MutableObject, *fields: str) -> list[MutableObject]:
-    """The items of some lists, to change them in place."""
+    """Return the items of the given list fields, so that they can be modified in place."""
     return [item for field in fields for item in tree.get(field) or ()]
 
 
@@ -217,7 +228,7 @@ def _reduce_pod(obj: MutableObject) -> None:
     status = get_mutable(obj, "status")
     if spec.get("schedulerName") == "default-scheduler":
         del spec["schedulerName"]
-    # on the node's network, ClusterFirst means the same as Default
+    # with hostNetwork, ClusterFirst behaves like Default
     dns_policy = spec.get("dnsPolicy", "ClusterFirst")
     uses_node_resolver = dns_policy == "Default" or (dns_policy == "ClusterFirst" and spec.get("hostNetwork"))
     _keep_fields(spec, _POD)
@@ -234,12 +245,14 @@ def _reduce_container(container: MutableObject, *, is_unready: bool) -> None:
     variables = _list_mutable(container, "env")
     mounts = _list_mutable(container, "volumeMounts")
     environment = [variable for variable in variables if variable.get("name") in _ENV and "value" in variable]
-    if "/external-dns" in str(container.get("image")):  # the remedy for its missing Secret needs the name of the key
+    if "/external-dns" in str(
+        container.get("image")
+    ):  # the remedy for a missing external-dns Secret needs the key's name
         environment += [variable for variable in variables if "secretKeyRef" in get_mutable(variable, "valueFrom")]
     _keep_fields(container, ("name", "image", "resources", "ports", "envFrom"))
     if environment:
         container["env"] = environment
-    if mounts and is_unready:  # they tell who provides a missing file
+    if mounts and is_unready:  # the mounts show which volume should provide a missing file
         container["volumeMounts"] = list(map(_reduce_mount, mounts))
 
 
@@ -260,7 +273,7 @@ def _reduce_event(obj: MutableObject) -> None:
     _keep_fields(obj, ("apiVersion", "kind", "metadata", *_EVENT))
     _keep_fields(obj["metadata"], ("name", "namespace", "resourceVersion"))
     subject = get_mutable(obj, "involvedObject")
-    _keep_fields(subject, _ABOUT)
+    _keep_fields(subject, _INVOLVED_OBJECT_FIELDS)
     for field in ("kind", "namespace"):
         if field in subject:
             subject[field] = intern(str(subject[field]))
@@ -275,7 +288,7 @@ def _reduce_event(obj: MutableObject) -> None:
 
 
 def _reduce_workload(obj: MutableObject) -> None:
-    """Keep the counts, the selector, the claim templates and the ServiceAccount of a workload."""
+    """Keep only a workload's counts, selector, claim templates and ServiceAccount."""
     spec = get_mutable(obj, "spec")
     pod = PodSpec(get_mutable(spec, "template", "spec"))
     _keep_fields(
@@ -305,7 +318,7 @@ def _reduce_workload(obj: MutableObject) -> None:
 
 
 def _read_scope_settings(pod: PodSpec) -> dict[str, str]:
-    """Return the settings of a gateway or external-dns that define which routes or DNS records belong to it."""
+    """Return the settings that determine which routes or DNS records a gateway or external-dns instance owns."""
     variables = {one.text("name"): one.text("value") for container in pod.containers for one in container.env}
     settings = {"AMBASSADOR_ID": variables["AMBASSADOR_ID"]} if variables.get("AMBASSADOR_ID") else {}
     for argument in _list_arguments(pod):
@@ -320,12 +333,12 @@ def _list_arguments(pod: PodSpec) -> list[str]:
 
 
 def _reduce_helm_release(obj: MutableObject) -> None:
-    """Keep the name and the chart of a HelmRelease. Its values and patches may contain passwords."""
+    """Keep only a HelmRelease's name and chart, because its values and patches may contain passwords."""
     _keep_links(get_mutable(obj, "spec"), "chart", "releaseName", "suspend")
 
 
 def _reduce_monitoring(obj: MutableObject) -> None:
-    """Keep the selectors of a Prometheus. Its targets and those of a ServiceMonitor may contain tokens."""
+    """Keep only the selectors of a monitoring object, because Prometheus and ServiceMonitor targets may contain tokens."""
     _keep_fields(
         get_mutable(obj, "spec"),
         ("serviceMonitorNamespaceSelector", "serviceMonitorSelector", "ruleNamespaceSelector", "ruleSelector"),
@@ -339,13 +352,13 @@ def _reduce_mapping(obj: MutableObject) -> None:
 
 
 def _reduce_volume(obj: MutableObject) -> None:
-    """Keep the claim of a volume and the nodes that can use it."""
+    """Keep only a PersistentVolume's claim, node affinity and StorageClass."""
     _keep_fields(get_mutable(obj, "spec"), ("claimRef", "nodeAffinity", "storageClassName"))
     _keep_fields(get_mutable(obj, "spec", "claimRef"), ("namespace", "name"))
 
 
 def _reduce_storage_class(obj: MutableObject) -> None:
-    obj.pop("parameters", None)  # some drivers take their passwords from them
+    obj.pop("parameters", None)  # some drivers put passwords in the parameters
 
 
 def _reduce_definition(obj: MutableObject) -> None:

@@ -1,4 +1,4 @@
-"""Compare a backup with what an organization's nodes need, and describe what it lacks. Pure."""
+"""Compare a backup with what an organization's nodes need, and describe what is missing. Does no I/O."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from bevel_tui.records.steps import KeysStep, ObjectRef, Produced, ReleaseStep, 
 
 @dataclass(frozen=True, slots=True)
 class VolumeContent:
-    """Data in the volumes of `release` that no node elsewhere has."""
+    """A description of data that exists only in the volumes of `release`."""
 
     release: str
     content: str
 
 
 def plan_steps(network: Network, organization: str) -> tuple[Step, ...]:
-    """The steps of an organization in a network's plan. Empty if this version refuses the network."""
+    """Return an organization's steps in the network's plan, or no steps if this version cannot plan the network."""
     try:
         return tuple(step for step in build(network).steps if step.organization == organization)
     except BevelError:
@@ -35,7 +35,7 @@ def plan_steps(network: Network, organization: str) -> tuple[Step, ...]:
 
 
 def produced_objects(steps: Iterable[Step]) -> Iterator[Produced]:
-    """The objects that the steps create and that no chart would create again with the same content."""
+    """Yield the objects created by these steps that a chart could not recreate with the same content."""
     for step in steps:
         if isinstance(step, ReleaseStep):
             yield from (produced for produced in step.produces if produced.keep)
@@ -44,9 +44,10 @@ def produced_objects(steps: Iterable[Step]) -> Iterator[Produced]:
 
 
 def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
-    """The keys, certificates and genesis of the organization's nodes that the backup lacks.
+    """Return the organization's keys, certificates and genesis objects that are missing from the backup.
 
-    In a network with HashiCorp Vault, its secrets replace those of the cluster, so only ConfigMaps are considered.
+    If the network uses HashiCorp Vault, the secrets are stored there instead of in the cluster, so only ConfigMaps are
+    checked.
     """
     saved = {(obj.kind, obj.namespace, obj.name): obj.data for obj in map(KubeObject, backup.objects)}
     missing: dict[ObjectRef, None] = {}
@@ -55,7 +56,8 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
         if network.vault is not None and ref.kind == "Secret":
             continue
         data = saved.get((ref.kind, ref.namespace, ref.name))
-        # A password may be empty, but not all private values. Closed organizations have none in ConfigMaps.
+        # A password may be empty, but at least one private value must be set. Closed organizations store no private
+        # values in ConfigMaps.
         private_keys = produced.private if ref.kind == "Secret" else ()
         if data is None or (private_keys and not any(data.get(key) for key in private_keys)):
             missing[ref] = None
@@ -63,7 +65,10 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
 
 
 def _resolve_as_recorded(network: Network, backup: Backup) -> Network:
-    """The network with the defaults and exposure that the backup has recorded, because an open organization has no passwords to save."""
+    """Resolve the network with the defaults and exposure recorded in the backup.
+
+    The exposure matters because an open organization has no passwords to back up.
+    """
     for obj in map(KubeObject, backup.objects):
         if obj.kind == "ConfigMap" and obj.name == founding_name(backup.network):
             with contextlib.suppress(ValueError, KeyError, TypeError, AttributeError, BevelError):
@@ -72,8 +77,9 @@ def _resolve_as_recorded(network: Network, backup: Backup) -> Network:
 
 
 def unsaved_volumes(network: Network, backup: Backup) -> tuple[VolumeContent, ...]:
-    """The volumes that the backup lacks although no node of another organization, or in another cluster, has their
-    content."""
+    """Return the volumes that are missing from the backup and whose data has no copy in another organization or
+    cluster.
+    """
     saved = {volume.release for volume in backup.volumes}
     is_ledger_unsaved = not saved and _is_ledger_in_one_cluster(network)
     steps = [step for step in plan_steps(network, backup.organization) if isinstance(step, ReleaseStep)]
@@ -95,14 +101,14 @@ def _list_unique_contents(network: Network, step: ReleaseStep, *, is_ledger_unsa
 
 
 def _is_ledger_in_one_cluster(network: Network) -> bool:
-    """Whether all nodes have the same ledger and can be lost together."""
+    """Return whether all nodes hold the same ledger and run in one cluster, so that every copy could be lost at once."""
     contents = platform(network.platform.type).only_in_volumes.values()
-    has_own_data = any("" in parts for parts in contents)  # these volumes are listed in any case
+    has_own_data = any("" in parts for parts in contents)  # these volumes are always listed anyway
     return not has_own_data and len({organization.cluster for organization in network.organizations}) == 1
 
 
 def describe_gaps(network: Network, backup: Backup) -> tuple[str, ...]:
-    """Sentences about data that the backup leaves out although nothing else may have it."""
+    """Return warnings about data that is not in the backup and may not exist anywhere else."""
     gaps = []
     if network.vault is not None and not backup.vault:
         gaps.append(f"The backup of {backup.organization} does not contain its secrets in HashiCorp Vault.")
@@ -118,5 +124,5 @@ def describe_gaps(network: Network, backup: Backup) -> tuple[str, ...]:
 
 
 def describe_missing_objects(missing: tuple[ObjectRef, ...]) -> tuple[str, ...]:
-    """A line for each object."""
+    """Return one line of text for each missing object."""
     return tuple(f"{ref.kind} {ref.namespace}/{ref.name} is missing" for ref in missing)

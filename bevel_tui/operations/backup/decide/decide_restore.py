@@ -1,7 +1,8 @@
-"""What a restore creates, and why it is refused.
+"""Decide which objects a restore creates, or why it must be refused.
 
-After a loss there are no objects that could contradict a backup. The records outlive the organization's namespace, and
-say which network was there, and with which keys. So do the fingerprints on a namespace and on its claims.
+After a data loss, the organization's own objects are gone, so they cannot reveal that a backup is the wrong one. The
+backup is therefore also checked against the network's records, which outlive the namespace and show which network and
+keys were deployed, and against the fingerprints on the namespace and its claims.
 """
 
 from __future__ import annotations
@@ -31,7 +32,7 @@ from bevel_tui.records.text.shell import kubectl
 
 @dataclass(frozen=True, slots=True)
 class FormerNodes:
-    """The StatefulSets that run in the cluster from which a backup was taken, and the kubeconfig that leads there."""
+    """The StatefulSets still running in the cluster that a backup was taken from, and the kubeconfig for that cluster."""
 
     identity: str = ""
     namespace: str = ""
@@ -41,15 +42,18 @@ class FormerNodes:
 
 @dataclass(frozen=True, slots=True)
 class NodesInFormerCluster(Question[FormerNodes]):
-    """The answer is empty if that cluster does not respond, because it may be lost."""
+    """A query for the nodes still running in the backup's source cluster.
+
+    The result is empty if that cluster does not respond, because it may have been lost.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class RestoreProposal:
-    """The objects to create, and the gate's permit for them.
+    """The objects that a restore will create, and the loss gate's permit for creating them.
 
-    `outdated` are the records that a former member still has, as they are to be stored. They then count as restored, so that
-    the next deployment can move the cluster back.
+    `outdated` holds the stale records of a cluster that used to be a member, with the data to write to them. Once
+    written, they count as restored, so the next deployment can move back to that cluster.
     """
 
     missing: tuple[Object, ...]
@@ -58,27 +62,33 @@ class RestoreProposal:
 
 
 def decide_restore(backup: Backup, allowed: Collection[str], running: Running) -> RestoreProposal:
-    """`running` knows the target under the name of the backup's cluster. Raises BevelError(destructive-change)."""
+    """Decide what a restore creates. Raises BevelError(destructive-change) if the restore is refused.
+
+    In `running`, the target cluster must have the same name as the backup's cluster.
+    """
     missing = list_missing_objects(backup, running)
     restore = _describe_restore(backup, running)
     effects = [restore]
     outdated = _list_outdated_records(backup, running)
     if missing or outdated:
         effects += _compare_records(backup, running, restore)
-        effects += _find_running_twins(backup, running, restore)
+        effects += _find_duplicate_nodes(backup, running, restore)
         _check_cluster_domain(backup, running)
     return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed), tuple(outdated))
 
 
 def _list_outdated_records(backup: Backup, running: Running) -> list[Object]:
-    """Return the cluster's records if it has been replaced, with the backup's data if the backup is from a later home."""
+    """Return the target cluster's records if another cluster has replaced it.
+
+    If the backup was taken after a later move, the returned records contain the backup's data.
+    """
     site = running.placement.standings[backup.cluster].site
     own = site.homes.get(backup.cluster)
     saved = _read_saved_homes(backup).get(backup.cluster)
     if not site.is_deployed or own is None or saved is None:
         return []
-    is_from_rival = saved.uid != own.uid and saved.moves >= own.moves  # 0.6.0 and earlier did not count moves
-    if not is_from_rival and site.history.successor is None:
+    is_from_replacement = saved.uid != own.uid and saved.moves >= own.moves  # 0.6.0 and earlier did not count moves
+    if not is_from_replacement and site.history.successor is None:
         return []
     newer_data = {obj.ref: obj.data for obj in map(KubeObject, backup.objects) if saved.moves > own.moves}
     refs = (stored_records.inventory_ref(backup.network), stored_records.founding_ref(backup.network))
@@ -91,7 +101,10 @@ def _read_saved_homes(backup: Backup) -> Mapping[str, cluster_identities.Home]:
 
 
 def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
-    """The objects that the cluster lacks, without replaced passwords. Raises BevelError if others contradict the backup."""
+    """Return the backed-up objects that are missing from the cluster, except passwords that have since been replaced.
+
+    Raises BevelError if existing objects conflict with the backup.
+    """
     objects = [KubeObject(obj) for obj in backup.objects]
     answers = apply_to_each(lambda obj: running.get(backup.cluster, obj.ref), objects)
     history = running.records_in(backup.cluster)
@@ -100,7 +113,9 @@ def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
     missing: list[Object] = []
     effects = []
     for obj, present in zip(objects, answers, strict=True):
-        if present is None and not fingerprints.is_replaced(recorded, obj):  # the next deployment generates another one
+        if present is None and not fingerprints.is_replaced(
+            recorded, obj
+        ):  # the next deployment generates a new password
             missing.append(obj.json)
         elif present is not None and contradicts(obj, KubeObject(present), identity):
             subject = f"{obj.kind} {obj.namespace}/{obj.name}"
@@ -110,7 +125,7 @@ def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
 
 
 def read_deployed_network(backup: Backup) -> Network:
-    """The network as deployed at the time of the backup. Raises BevelError."""
+    """Return the network as it was deployed when the backup was taken. Raises BevelError."""
     saved = _read_saved_records(backup).last_inventory
     if NETWORK_KEY not in saved:
         raise BevelError(Code.USAGE, "The backup does not contain the preset used for the deployment.")
@@ -118,12 +133,12 @@ def read_deployed_network(backup: Backup) -> Network:
 
 
 def list_namespaces(backup: Backup) -> list[str]:
-    """The names of the namespaces in a backup."""
+    """Return the names of the namespaces in a backup."""
     return [obj.name for obj in map(KubeObject, backup.objects) if obj.kind == "Namespace"]
 
 
 def find_former_nodes(backup: Backup, running: Running) -> FormerNodes:
-    """The answer to `NodesInFormerCluster`, from an observation of that cluster."""
+    """Return the nodes still running in the backup's source cluster, as the result of a `NodesInFormerCluster` query."""
     identity = running.identity(backup.cluster)
     kubeconfig = running.clusters[backup.cluster].kubeconfig
     for namespace in list_namespaces(backup):
@@ -148,14 +163,16 @@ def _read_saved_records(backup: Backup) -> StoredHistory:
 
 
 def _read_identity(backup: Backup) -> OrganizationIdentity | None:
-    """None if the backup has no preset that this version can read."""
+    """Return the organization's identity, or None if the backup has no preset that this version can read."""
     with contextlib.suppress(BevelError):
         return identity_of(read_deployed_network(backup), backup.organization)
     return None
 
 
 def _read_recorded_keys(backup: Backup, history: StoredHistory) -> fingerprints.Fingerprint:
-    """The organization's fingerprint in the cluster's records. Empty if those come from an older backup."""
+    """Return the organization's recorded fingerprint, or an empty one if the records were restored from an older
+    backup.
+    """
     is_record_older = backup.taken > history.founding_backup != ""
     return {} if is_record_older else fingerprints.read_recorded(history.founding).get(backup.organization, {})
 
@@ -165,8 +182,8 @@ def _describe_restore(backup: Backup, running: Running) -> Effect:
     return Effect(action="restore", steps=(backup.organization,), organization=backup.organization, words=words)
 
 
-def _find_running_twins(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
-    """The restore beside nodes that run with the same keys in another cluster."""
+def _find_duplicate_nodes(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
+    """Return an effect if nodes with the same keys are still running in the backup's source cluster."""
     former = running.answer(NodesInFormerCluster())
     identity = running.identity(backup.cluster)
     if not (former.names and former.identity and identity) or former.identity == identity:
@@ -179,55 +196,56 @@ def _find_running_twins(backup: Backup, running: Running, restore: Effect) -> li
 def _compare_records(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
     history = running.records_in(backup.cluster)
     name = backup.organization
-    contradictions = [*_compare_marks(backup, running), *_compare_history(backup, history)]
+    conflicts = [*_compare_fingerprints(backup, running), *_compare_history(backup, history)]
     owners: list[Effect] = []
     # a first deployment that was killed leaves records without fingerprints
     if not fingerprints.read_recorded(history.founding).get(name):
-        contradictions += _compare_neighbours(backup, running)
+        conflicts += _compare_neighbours(backup, running)
     if not history.founding and not history.inventory:
         owners = [
             replace(restore, subject=f"namespace {space}", owner=owner)
             for space, owner in _find_owners(backup, running)
         ]
     consent = replace(restore, facts=Fact.CONTRADICTS_RECORDS, name=name, consents=frozenset({name}))
-    return [*(replace(consent, subject=subject) for subject in contradictions), *owners]
+    return [*(replace(consent, subject=subject) for subject in conflicts), *owners]
 
 
 def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
     role = history.last_inventory.get("cluster")
     if role and role != backup.cluster:
-        yield f"it is cluster {role} of the network, but the backup is of cluster {backup.cluster}"
+        yield f"it is cluster {role} of the network, but the backup is from cluster {backup.cluster}"
     if fingerprints.read_recorded(history.founding).get(backup.organization):
         if fingerprints.contradicts(_read_recorded_keys(backup, history), backup.objects):
-            yield "the backup has other keys or another genesis"
+            yield "the backup has different keys or a different genesis"
     elif history.inventory and not history.inventory_backup:
-        # Earlier versions recorded no fingerprints. A backup that shares no cluster with the network is of another one.
+        # Older versions did not record fingerprints. If the backup shares no cluster with this network, it belongs to a
+        # different one.
         saved = {home.uid for home in _read_saved_homes(backup).values()}
         present = {home.uid for home in cluster_identities.read_homes(history.inventory).values()}
         if saved and present and saved.isdisjoint(present):
-            yield "the backup is of a network in other clusters"
+            yield "the backup is from a network in different clusters"
 
 
-def _compare_marks(backup: Backup, running: Running) -> Iterator[str]:
-    """The namespaces and claims whose fingerprints have other keys than the backup."""
+def _compare_fingerprints(backup: Backup, running: Running) -> Iterator[str]:
+    """Describe each namespace or claim whose fingerprint does not match the keys in the backup."""
     for namespace in (running.namespace(backup.cluster, name) for name in list_namespaces(backup)):
         for obj in map(KubeObject, (namespace.manifest, *namespace.claims)):
             if fingerprints.contradicts(fingerprints.read_mark(obj)[1], backup.objects):
-                yield f"{obj.kind} {obj.name} was used with other keys"
+                yield f"{obj.kind} {obj.name} was used with different keys"
 
 
 def _compare_neighbours(backup: Backup, running: Running) -> Iterator[str]:
-    """The other organizations in the cluster whose keys are not those that the backup has recorded."""
+    """Describe each other organization in the cluster whose keys differ from those recorded in the backup."""
     saved = _read_saved_records(backup).founding
     try:
         past = stored_records.read_facts(saved)
-    except stored_records.UNREADABLE:  # no record, or one of a newer version
+    except stored_records.UNREADABLE:  # the record is missing or was written by a newer version
         return
     for name, keys in fingerprints.read_recorded(saved).items():
         neighbour = past.joined.get(name)
         if neighbour is None or name == backup.organization or neighbour.cluster != backup.cluster:
             continue
-        with contextlib.suppress(Forbidden):  # the namespace of another operator
+        with contextlib.suppress(Forbidden):  # the namespace belongs to another operator
             if fingerprints.contradicts(
                 keys, running.namespace(backup.cluster, namespace_of(past.founding, neighbour)).secrets
             ):
@@ -235,11 +253,11 @@ def _compare_neighbours(backup: Backup, running: Running) -> Iterator[str]:
 
 
 def _find_owners(backup: Backup, running: Running) -> Iterator[tuple[str, str]]:
-    """Pairs (namespace, network) for each inventory that has an organization of that name in the backup's namespace."""
+    """Yield (namespace, network) for each inventory that has an organization with the backup's name and namespace."""
     for record in map(KubeObject, running.list(backup.cluster, "v1", "ConfigMap", HOME, labels=NETWORK)):
         try:
             other = parse_stored(record.data[NETWORK_KEY], source=record.name)
-        except (KeyError, BevelError):  # another kind of record, or a network of a newer version
+        except (KeyError, BevelError):  # not an inventory, or written by a newer version
             continue
         for organization in other.organizations:
             namespace = namespace_of(other, organization)

@@ -1,8 +1,9 @@
-"""Which volumes of a backup a restore creates, and with which StorageClasses.
+"""Decide which volumes a restore creates, and which StorageClasses they use.
 
-A volume with a StorageClass of its cluster gets a class of the new cluster. Other volumes name the StorageClass of their
-release, which the deployment creates later from the settings of the new cluster. Driver, zones and encryption keys of the
-lost cluster may not exist there. So a temporary class with the name provides the volumes, and is deleted when they are bound.
+A volume that used one of the old cluster's StorageClasses gets a class of the new cluster. The other volumes use their
+release's own StorageClass, which the deployment creates later from the new cluster's settings. The old class cannot be
+reused, because its driver, zones and encryption keys may not exist in the new cluster. Instead, a temporary class with
+the same name provisions the volumes and is deleted once they are bound.
 """
 
 from __future__ import annotations
@@ -24,19 +25,24 @@ from bevel_tui.records.objects import JsonField, JsonView, KubeObject, Object
 from bevel_tui.records.steps import SecretStep
 
 _VERSION = "storage.k8s.io/v1"
-#: label of a temporary class
+#: the label that marks a temporary StorageClass
 _TEMPORARY = "bevel-tui.dev/restore"
-#: the parts of a class that decide how and where a volume is created
+#: the StorageClass fields that determine how and where a volume is created
 _SETTINGS = ("provisioner", "parameters", "allowedTopologies", "mountOptions", "volumeBindingMode")
 
 
 @dataclass(frozen=True, slots=True)
 class RestoredVolumes:
-    """`missing` includes the volumes that an interrupted restore has not filled. `notes` describe those that stay."""
+    """The volumes that a restore has to create, and what they require.
+
+    `missing` includes volumes that an interrupted restore did not finish. `notes` describes the volumes that are left
+    unchanged.
+    """
 
     missing: tuple[SavedVolume, ...]
     temporary_classes: tuple[Object, ...]
-    #: the missing Secret with the login of a private registry. The pod that fills volumes needs it before the deployment
+    #: missing pull secrets for a private registry, which the pod that fills the volumes needs before the deployment
+    #: runs
     pull_secrets: tuple[SecretStep, ...]
     notes: tuple[str, ...]
 
@@ -44,7 +50,10 @@ class RestoredVolumes:
 def decide_restored_volumes(
     backup: Backup, network: Network, storage_class: str | None, running: Running
 ) -> RestoredVolumes:
-    """`storage_class` is the class that the user names. Raises BevelError if the cluster cannot create the volumes."""
+    """Decide which volumes to restore. `storage_class` is the StorageClass that the user specified, if any.
+
+    Raises BevelError if the cluster cannot create the volumes.
+    """
     cluster = backup.cluster
     missing = []
     notes = []
@@ -67,7 +76,7 @@ def _describe_existing_volume(volume: SavedVolume, claim: KubeObject) -> str:
     if RESTORED in claim.annotations:
         return f"{volume.name} was already restored and is left unchanged"
     return (
-        f"{volume.name} already exists and keeps its content, which differs from the backup. To use the backup's content, "
+        f"{volume.name} already exists and is left unchanged, so its data differs from the backup. To use the backup's data, "
         f"back up this volume, stop {volume.release}, delete the PersistentVolumeClaim, and restore again"
     )
 
@@ -99,10 +108,10 @@ class _StorageClass(KubeObject):
 def _assign_cluster_classes(
     running: Running, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
 ) -> list[SavedVolume]:
-    """The volumes with a class that this cluster has, except those with the class of their release.
+    """Assign an existing StorageClass to each volume, except for volumes that use their release's own class.
 
-    The first that exists is used: `chosen`, the volume's own class, the preset's class, the default class, any class with
-    the driver of a snapshot. Raises BevelError(usage) if the cluster has no suitable class.
+    The order of preference is `chosen`, the volume's original class, the preset's class, the default class, and any
+    class with the snapshot's driver. Raises BevelError(usage) if the cluster has no suitable class.
     """
     try:
         classes = _order_classes(running.list(cluster, _VERSION, "StorageClass"))
@@ -123,10 +132,10 @@ def _assign_cluster_classes(
 
 
 def _list_usable_classes(volume: SavedVolume, classes: Sequence[_StorageClass]) -> tuple[list[str], list[str]]:
-    """The names of the classes that can provide a volume, and of those that are used without being named."""
+    """Return the names of the classes that can provision the volume, and the subset that may be used as a fallback."""
     if volume.snapshot and (names := [item.name for item in classes if item.provisioner == volume.snapshot["driver"]]):
         return names, names
-    # a class of Kubernetes' former drivers has another provisioner than its volumes
+    # with Kubernetes' legacy drivers, a class and its volumes have different provisioners
     return [item.name for item in classes], [item.name for item in classes if item.is_default]
 
 
@@ -135,7 +144,7 @@ def _get_class_name(volume: SavedVolume) -> str:
 
 
 def _has_release_class(volume: SavedVolume) -> bool:
-    """Whether a chart has created the volume's class. [bevel-storageclass/templates/_helpers.tpl]"""
+    """Return whether the volume's StorageClass was created by its chart. [bevel-storageclass/templates/_helpers.tpl]"""
     return _get_class_name(volume).endswith(f"storage-{volume.release}")
 
 
@@ -144,7 +153,7 @@ def _with_class(volume: SavedVolume, name: str) -> SavedVolume:
 
 
 def _order_classes(classes: Iterable[Object]) -> list[_StorageClass]:
-    """The default classes first, and the newest first among equals, because Kubernetes uses the newest default class."""
+    """Sort StorageClasses with the defaults first and then newest first, because Kubernetes uses the newest default."""
     by_age = sorted(map(_StorageClass, classes), key=lambda item: item.meta.text("creationTimestamp"), reverse=True)
     return sorted(by_age, key=lambda item: not item.is_default)
 
@@ -152,26 +161,26 @@ def _order_classes(classes: Iterable[Object]) -> list[_StorageClass]:
 def _list_temporary_classes(
     running: Running, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
 ) -> list[Object]:
-    """The classes that the cluster lacks for these volumes.
+    """Return the temporary StorageClasses that must be created for these volumes.
 
-    `storage` are the preset's settings, and `chosen` is the class of the cluster that the user names for new volumes.
-    Raises BevelError(usage) if the cluster has no suitable class.
+    `storage` holds the preset's storage settings, and `chosen` is the existing class that the user specified. Raises
+    BevelError(usage) if the cluster has no suitable class.
     """
     volumes = [volume for volume in volumes if _has_release_class(volume)]
     if not volumes:
         return []
     present = map(_StorageClass, running.list(cluster, _VERSION, "StorageClass"))
-    lasting = {item.name: item for item in present if _TEMPORARY not in item.labels}
-    if chosen is not None and chosen not in lasting:
-        raise _unsuitable_class_error(running, cluster, f"StorageClass {chosen}", lasting)
+    permanent = {item.name: item for item in present if _TEMPORARY not in item.labels}
+    if chosen is not None and chosen not in permanent:
+        raise _unsuitable_class_error(running, cluster, f"StorageClass {chosen}", permanent)
     temporary: dict[str, Object] = {}
     for volume in volumes:
         name = _get_class_name(volume)
-        if name in lasting or name in temporary:
+        if name in permanent or name in temporary:
             continue
-        settings = settings_for(volume, storage, list(lasting.values()), chosen)
+        settings = settings_for(volume, storage, list(permanent.values()), chosen)
         if settings is None:
-            raise _unsuitable_class_error(running, cluster, f"default StorageClass for volume {volume.name}", lasting)
+            raise _unsuitable_class_error(running, cluster, f"default StorageClass for volume {volume.name}", permanent)
         meta = {"name": name, "labels": {_TEMPORARY: "unfinished"}}
         temporary[name] = {"apiVersion": _VERSION, "kind": "StorageClass", "metadata": meta, **settings}
     return list(temporary.values())
@@ -180,10 +189,15 @@ def _list_temporary_classes(
 def settings_for(
     volume: SavedVolume, storage: Storage | None, classes: Sequence[Object], chosen: str | None
 ) -> Object | None:
-    """The settings for a new volume. None if the cluster has no suitable class.
+    """Return the StorageClass settings for a restored volume, or None if the cluster has no suitable class.
 
-    The first that exists is used: the class that the user names; for a snapshot, a class with its driver; the class or
-    driver that the preset names; the default class; a class with the driver of the lost cluster.
+    The first of these that applies is used:
+
+    - the class that the user specified
+    - for a snapshot, a class with the snapshot's driver
+    - the class or driver in the preset
+    - the default class
+    - a class with the driver that the old cluster used
     """
     saved = _StorageClass(volume.storage_class)
     ordered = _order_classes(classes)
@@ -209,5 +223,5 @@ def settings_for(
 
 def _unsuitable_class_error(running: Running, cluster: str, missing: str, names: Iterable[str]) -> BevelError:
     message = f"The cluster in context {running.clusters[cluster].context!r} has no {missing}."
-    remedy = f"Specify a StorageClass with --storage-class. Available: {', '.join(sorted(names)) or 'no StorageClass'}"
+    remedy = f"Specify a StorageClass with --storage-class. Available: {', '.join(sorted(names)) or 'none'}"
     return BevelError(Code.USAGE, message, remedy=remedy)

@@ -1,6 +1,6 @@
-"""Which volume claims a backup saves, and how. All of this is known before the first node stops.
+"""Decide which volume claims a backup saves and how, before any node is stopped.
 
-A backup is complete when it has every claim of the requested nodes, whether or not they are running.
+A backup is complete if it includes every claim of the requested nodes, whether or not they are running.
 """
 
 from __future__ import annotations
@@ -29,28 +29,31 @@ from bevel_tui.records.objects import KubeObject, MutableObject, Workload
 from bevel_tui.records.steps import ObjectRef, SecretStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
-#: with ``snapshot``, files are copied if the storage driver has no snapshots
+#: ``snapshot`` falls back to copying files if the storage driver does not support snapshots
 Method = Literal["copy", "snapshot"]
 SNAPSHOTS = "snapshot.storage.k8s.io"
 _CLASS = "storage.k8s.io/v1"
 _DEFAULT = "snapshot.storage.kubernetes.io/is-default-class"
-#: prefixes of the annotations that a restored claim needs. By Helm's, a release accepts an existing object
+#: prefixes of the annotations that a restored claim needs; Helm's annotations let the release adopt the existing claim
 _KEPT_ANNOTATIONS = ("meta.helm.sh/", volume_marks.ANNOTATION)
-_RIGHTS = {
+_PERMISSIONS = {
     ("batch", "jobs"): ("list", "create", "delete"),
     ("", "pods"): ("list", "watch"),
     ("", "events"): ("list", "watch"),
-    ("", "pods/exec"): ("get", "create"),  # the server's version determines the required one
+    ("", "pods/exec"): ("get", "create"),  # the required verb depends on the API server's version
     ("", "persistentvolumeclaims"): ("get",),
     ("apps", "statefulsets"): ("patch", "watch"),
 }
-#: label with the namespace of the HelmRelease that an object belongs to
+#: the label that holds the namespace of an object's HelmRelease
 _FLUX_NAMESPACE = "helm.toolkit.fluxcd.io/namespace"
 
 
 @dataclass(frozen=True, slots=True)
 class NodeCopy:
-    """The volumes of one node, by claim. `snapshot_classes` is empty if their files are copied."""
+    """The volumes to back up for one node, keyed by claim.
+
+    `snapshot_classes` is empty if the files are copied instead.
+    """
 
     node: VolumeNode
     volumes: Mapping[str, SavedVolume]
@@ -59,22 +62,25 @@ class NodeCopy:
 
 @dataclass(frozen=True, slots=True)
 class OrganizationVolumes:
-    """What a backup saves of one organization."""
+    """The volumes to back up for one organization."""
 
     copies: tuple[NodeCopy, ...] = ()
-    #: why none of its volumes can be saved
+    #: the error, if none of the volumes can be saved
     failure: BevelError | None = None
-    #: names the requested claims that `copies` omit
+    #: an error that lists the requested claims missing from `copies`
     incomplete: BevelError | None = None
     #: the namespace's claims that belong to no node
     unused_claims: tuple[str, ...] = ()
-    #: the registry login that the copying pods need, if `destroy` has removed it
+    #: the pull secrets that the copy pods need, if `destroy` has removed them
     pull_secrets: tuple[SecretStep, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
 class VolumeProposal:
-    """`nodes` are all that have volumes, including those that were not requested."""
+    """The plan for a volume backup.
+
+    `nodes` lists every node that has volumes, including nodes that were not requested.
+    """
 
     network: Network
     steps: tuple[Step, ...]
@@ -85,14 +91,17 @@ class VolumeProposal:
 def decide_volumes(
     proposal: Proposal, organizations: Collection[str], method: Method, releases: Collection[str]
 ) -> VolumeProposal:
-    """Decide for these organizations; with `releases`, only for these nodes. Raises BevelError for what concerns all."""
+    """Plan the volume backup for these organizations, limited to `releases` if any are given.
+
+    Raises BevelError for problems that affect all organizations.
+    """
     own = proposal.own_organizations
     nodes = collect_each(partial(_find_nodes, proposal), own)
     available = {node.release for node in nodes}
     unknown = sorted(set(releases) - available)
     if unknown:
-        message = f"Your organizations have no release {', '.join(unknown)} with volumes."
-        raise BevelError(Code.USAGE, message, remedy=f"Name one of: {', '.join(sorted(available))}")
+        message = f"None of your organizations has volumes in release {', '.join(unknown)}."
+        raise BevelError(Code.USAGE, message, remedy=f"Specify one of: {', '.join(sorted(available))}")
 
     def decide_organization(organization: Organization) -> OrganizationVolumes:
         own_nodes = [node for node in nodes if node.organization == organization.name]
@@ -121,7 +130,10 @@ def _find_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNo
 
 
 def _list_claim_names(proposal: Proposal, organization: Organization) -> set[str]:
-    """Empty if the user may only get claims by name. That is enough for those that the nodes must have."""
+    """Return the names of the organization's claims, or an empty set if the user may not list them.
+
+    Permission to get claims by name is enough to back up the claims that the nodes are known to have.
+    """
     namespace = namespace_of(proposal.network, organization)
     claims = proposal.running.list_if_allowed(organization.cluster, "v1", "PersistentVolumeClaim", namespace)
     return {claim.name for claim in map(KubeObject, claims)}
@@ -130,7 +142,7 @@ def _list_claim_names(proposal: Proposal, organization: Organization) -> set[str
 def _plan_organization(
     proposal: Proposal, organization: Organization, nodes: Sequence[VolumeNode], method: Method
 ) -> OrganizationVolumes:
-    """Raises BevelError if the user may not save volumes."""
+    """Plan the backup of these nodes' volumes. Raises BevelError if the user does not have the required permissions."""
     running = proposal.running
     namespace = namespace_of(proposal.network, organization)
     require_rights(running, organization.cluster, namespace, method)
@@ -160,7 +172,7 @@ def _plan_organization(
 
 
 def _read_claims(running: Running, node: VolumeNode) -> dict[str, KubeObject]:
-    """The node's claims by name. A missing one is empty."""
+    """Return the node's claims by name. A missing claim is returned as an empty object."""
 
     def read_claim(name: str) -> KubeObject:
         return running.view(node.cluster, ObjectRef("v1", "PersistentVolumeClaim", name, node.namespace))
@@ -169,8 +181,11 @@ def _read_claims(running: Running, node: VolumeNode) -> dict[str, KubeObject]:
 
 
 def find_unsaveable_claims(node: VolumeNode, claims: Mapping[str, KubeObject]) -> dict[str, str]:
-    """Return a sentence for each of the node's claims that cannot be saved, by name. A missing claim is empty."""
-    # only its pod keeps a deleted claim alive, so stopping the node would destroy the data
+    """Map each of the node's claims that cannot be saved to the reason.
+
+    An empty object in `claims` means the claim is missing.
+    """
+    # a deleted claim survives only while its pod is running, so stopping the node would destroy the data
     must_keep_running = not node.is_stopped and any(claim.is_being_deleted for claim in claims.values())
     problems = {}
     for name, claim in claims.items():
@@ -182,29 +197,34 @@ def find_unsaveable_claims(node: VolumeNode, claims: Mapping[str, KubeObject]) -
         elif claim.is_being_deleted:
             problems[name] = f"PersistentVolumeClaim {path} is being deleted."
         elif UNFINISHED in claim.labels:
-            problems[name] = f"PersistentVolumeClaim {path} was not filled completely by an interrupted restore."
+            problems[name] = f"PersistentVolumeClaim {path} is incomplete because a restore was interrupted."
         elif claim.status.text("phase") != "Bound":
             problems[name] = f"PersistentVolumeClaim {path} is not bound to a volume."
     return problems
 
 
 def require_rights(running: Running, cluster: str, namespace: str, method: Method) -> None:
-    """Raises BevelError with a Role if the user may not save the volumes in a namespace."""
-    required = {Permission(namespace, *resource, verb) for resource, verbs in _RIGHTS.items() for verb in verbs}
+    """Raise BevelError if the user may not back up the volumes in a namespace.
+
+    The error includes the Roles to apply.
+    """
+    required = {Permission(namespace, *resource, verb) for resource, verbs in _PERMISSIONS.items() for verb in verbs}
     useful = {Permission(None, "storage.k8s.io", "storageclasses", "get")}
     if method == "snapshot" and _find_snapshot_classes(running, cluster):
         verbs = ("create", "get", "list", "watch", "delete")
         required |= {Permission(namespace, SNAPSHOTS, "volumesnapshots", verb) for verb in verbs}
-        # to keep them when their cluster is gone
+        # needed to retain the snapshots if the cluster is deleted
         required.add(Permission(None, SNAPSHOTS, "volumesnapshotcontents", "patch"))
-        useful.add(Permission(None, "", "persistentvolumes", "get"))  # without it, files are copied
+        useful.add(
+            Permission(None, "", "persistentvolumes", "get")
+        )  # without this, the backup falls back to copying files
     denied = running.answer(MissingRights(cluster, frozenset(required | useful)))
     if not required.isdisjoint(denied):
         raise BevelError(
             Code.ACCESS_DENIED,
             f"You do not have permission to save volumes in cluster {cluster}. Nothing was changed.",
             details=(*describe_needs(denied), *render_roles(denied, "bevel-tui-volumes").splitlines()),
-            remedy="Ask the cluster administrator to apply the roles shown and to bind them to your user.",
+            remedy="Ask the cluster administrator to apply the roles shown and bind them to your user.",
         )
 
 
@@ -218,7 +238,10 @@ def _plan_copy(running: Running, method: Method, node: VolumeNode, claims: Mappi
 
 
 def _find_snapshot_classes(running: Running, cluster: str) -> dict[str, str]:
-    """The VolumeSnapshotClass of each driver. Empty if the cluster has no snapshots, or the user may not read them."""
+    """Map each CSI driver to its VolumeSnapshotClass.
+
+    The result is empty if the cluster does not support snapshots or the user may not list the classes.
+    """
     try:
         classes = running.list_if_allowed(cluster, f"{SNAPSHOTS}/v1", "VolumeSnapshotClass")
     except UnknownKind:
@@ -228,7 +251,7 @@ def _find_snapshot_classes(running: Running, cluster: str) -> dict[str, str]:
 
 
 def _get_if_allowed(running: Running, cluster: str, ref: ObjectRef) -> KubeObject:
-    """Empty if the object is absent, or if the user may not read it."""
+    """Return the object, or an empty object if it does not exist or the user may not read it."""
     try:
         return KubeObject(running.get(cluster, ref))
     except Forbidden:
@@ -236,17 +259,19 @@ def _get_if_allowed(running: Running, cluster: str, ref: ObjectRef) -> KubeObjec
 
 
 def _find_driver(running: Running, cluster: str, claim: KubeObject) -> str:
-    """The CSI driver of a claim's volume. Empty if it has none, or if the user may not read PersistentVolumes."""
+    """Return the CSI driver of a claim's volume, or "" if it has none or the user may not read PersistentVolumes."""
     ref = ObjectRef("v1", "PersistentVolume", str(claim.spec.get("volumeName")))
     return _get_if_allowed(running, cluster, ref).spec.text("csi", "driver")
 
 
 def _describe_volume(running: Running, node: VolumeNode, claim: KubeObject) -> SavedVolume:
-    """The claim without its binding to a volume or a machine, so that it can be created again, and its class."""
+    """Return the claim and its StorageClass in a form that can be recreated, without the binding to a volume or
+    machine.
+    """
     metadata = _select_metadata(claim)
     pods = running.namespace(node.cluster, node.namespace).pods
     mark = volume_marks.read_mark(claim, volume_marks.find_pod(claim, pods))
-    if mark is not None:  # a restored volume must tell which versions can read it
+    if mark is not None:  # a restored volume must record which versions can read it
         metadata.setdefault("annotations", {})[volume_marks.ANNOTATION] = volume_marks.format_mark(mark)
     spec = select_fields(claim.spec, "accessModes", "resources", "storageClassName", "volumeMode")
     saved_claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
@@ -263,7 +288,10 @@ def _select_metadata(obj: KubeObject) -> MutableObject:
 
 
 def advise_pause(node: VolumeNode, context: str) -> str:
-    """How to pause the program that applies the node. Argo CD and Flux start a stopped node again within seconds."""
+    """Return instructions for pausing the controller that manages the node.
+
+    Unless they are paused, Argo CD and Flux restart a stopped node within seconds.
+    """
     workload = node.workloads[0]
     labels = workload.labels
     application = application_of(workload)
@@ -274,6 +302,6 @@ def advise_pause(node: VolumeNode, context: str) -> str:
         target = f"{labels[FLUX_NAME]} -n {labels.get(_FLUX_NAMESPACE, node.namespace)} --context {context}"
         return f"Suspend the HelmRelease, and resume it after the backup: flux suspend helmrelease {target}"
     return (
-        "Pause the program that sets the number of replicas. To find its name, run: "
+        "Pause the controller that sets the number of replicas. To find its name, run: "
         f"{kubectl(context, node.namespace)} get {workload.kind.lower()} {workload.name} --show-managed-fields -o yaml"
     )

@@ -1,4 +1,7 @@
-"""The registry login for the pod that reads or fills volumes. Only a deployed network has that Secret."""
+"""Find the pull secret for the pod that reads or fills volumes.
+
+The Secret exists only while the network is deployed.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ from bevel_tui.records.steps import ObjectRef, SecretStep
 
 
 def list_pull_secrets(network: Network, organization: str) -> list[SecretStep]:
-    """The step for the Secret with the login of a private registry, if the network has one."""
+    """Return the step that creates the organization's pull secret, or an empty list if there is no private registry."""
     if network.registry is None:
         return []
     steps = secret_steps(network, find_organization(network, organization))
@@ -18,7 +21,7 @@ def list_pull_secrets(network: Network, organization: str) -> list[SecretStep]:
 
 
 def list_missing_pull_secrets(running: Running, network: Network, organization: str) -> list[SecretStep]:
-    """Those of `list_pull_secrets` that the organization's namespace does not have."""
+    """Return the steps for the pull secrets that are missing from the organization's namespace."""
     return [
         step
         for step in list_pull_secrets(network, organization)

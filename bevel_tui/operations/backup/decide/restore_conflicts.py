@@ -1,7 +1,7 @@
-"""Decide whether an object in a cluster contradicts the one in a backup. Pure.
+"""Decide whether an object in a cluster conflicts with its copy in a backup. Does no I/O.
 
-A network changes after its backup: nodes join, certificates are renewed and passwords are replaced. Only another private key or another genesis
-means that the cluster holds another organization or another ledger.
+Some differences are normal, because nodes join, certificates are renewed and passwords are replaced after a backup.
+Only a different private key or genesis means that the cluster holds a different organization or ledger.
 """
 
 from __future__ import annotations
@@ -21,29 +21,32 @@ from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
 
 _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
-#: prefixes of labels and annotations on objects that a controller writes into every namespace and repairs there: Istio,
-#: trust-manager, Kyverno, Reflector
+#: label and annotation prefixes of objects that a controller (Istio, trust-manager, Kyverno, Reflector) creates and
+#: maintains in every namespace
 _CONTROLLERS = ("istio.io/config", "trust.cert-manager.io/", "generate.kyverno.io/", "reflector.v1.k8s.emberstack.com/")
 
 
 @dataclass(frozen=True, slots=True)
 class OrganizationIdentity:
-    """The objects that identify an organization and its ledger. `private` maps Secrets to their private data keys.
-    `passwords` are the Secrets that identify nothing."""
+    """The objects that identify an organization and its ledger.
+
+    `private` maps each Secret to the data keys that hold private values. `passwords` lists the Secrets that are not
+    part of the identity.
+    """
 
     genesis: Collection[str] = ()
     private: Mapping[str, Collection[str]] = field(default_factory=dict)
     passwords: Collection[str] = ()
 
     def includes(self, obj: KubeObject) -> bool:
-        """Whether an object of a backup can identify the organization or its ledger."""
+        """Return whether a backed-up object can identify the organization or its ledger."""
         if obj.kind == "ConfigMap":
             return obj.name in self.genesis
         return obj.kind != "Secret" or obj.name not in self.passwords
 
 
 def identity_of(network: Network, organization: str) -> OrganizationIdentity:
-    """The identifying objects of an organization, by name."""
+    """Return the names of the objects that identify an organization."""
     record = platform(network.platform.type)
     steps = plan_steps(network, organization)
     private = {item.ref.name: item.private for item in produced_objects(steps) if item.private}
@@ -53,14 +56,14 @@ def identity_of(network: Network, organization: str) -> OrganizationIdentity:
 
 
 def is_of_controller(obj: KubeObject) -> bool:
-    """Whether a controller of the cluster writes the object and would write it again."""
+    """Return whether a controller in the cluster manages the object and would recreate it."""
     return bool(obj.owners) or any(name.startswith(_CONTROLLERS) for name in (*obj.labels, *obj.annotations))
 
 
 def contradicts(saved: KubeObject, present: KubeObject, identity: OrganizationIdentity | None) -> bool:
-    """Whether `present` holds another private key or another genesis than `saved`.
+    """Return whether `present` has a different private key or genesis than `saved`.
 
-    Without an `identity`, all data must be the same, except for renewed certificates.
+    If `identity` is None, any difference in the data is a conflict, except for renewed certificates.
     """
     if saved.namespace == HOME or is_of_controller(present):
         return False
@@ -75,7 +78,7 @@ def contradicts(saved: KubeObject, present: KubeObject, identity: OrganizationId
 
 
 def _read_comparable_values(obj: KubeObject) -> dict[str, bytes]:
-    """The data of a Secret or ConfigMap, with the public key in place of each certificate."""
+    """Return the data of a Secret or ConfigMap, with each certificate replaced by its public key."""
     values = {key: _decode_value(text) for key, text in obj.mapping("binaryData").items()}
     for key, text in obj.data.items():
         values[key] = _decode_value(text) if obj.kind == "Secret" else text.encode()

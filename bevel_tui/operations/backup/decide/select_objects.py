@@ -1,5 +1,6 @@
-"""Select the objects for a backup: those of Jobs and bevel-tui that charts would not create again with the same
-content."""
+"""Select the objects to back up: those created by Jobs or by bevel-tui, which charts cannot recreate with the same
+content.
+"""
 
 from __future__ import annotations
 
@@ -21,18 +22,18 @@ from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 from bevel_tui.records.text.shell import quoted
 
 _FIELDS = ("apiVersion", "kind", "type", "data", "binaryData", "immutable")
-#: prefixes of annotations that are left out, because kubectl, Helm or bevel-tui write them again
-_THEIRS = ("kubectl.kubernetes.io/", "meta.helm.sh/", "bevel-tui.dev/owed", RESTORED)
-_TYPES = frozenset({"helm.sh/release.v1", "kubernetes.io/service-account-token"})
-_MADE_AGAIN = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
+#: prefixes of annotations to omit, because kubectl, Helm or bevel-tui will set them again
+_OMITTED_ANNOTATIONS = ("kubectl.kubernetes.io/", "meta.helm.sh/", "bevel-tui.dev/owed", RESTORED)
+_SYSTEM_SECRET_TYPES = frozenset({"helm.sh/release.v1", "kubernetes.io/service-account-token"})
+_SYSTEM_CONFIG_MAPS = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
 
 
 def _list_recreated_objects(step: Step) -> Iterator[tuple[str, str | None, str]]:
-    """Kind, namespace and name of the objects that a deployment creates again with the same content.
+    """Yield the kind, namespace and name of each object that a deployment recreates with the same content.
 
-    These are the objects that charts render, because scripts may have replaced them without Helm's labels. Secrets
-    from the preset (a registry's login, Vault's token) belong to them too, because the preset's owner has their
-    values.
+    This includes everything the charts render. These objects are matched by name, because scripts may have replaced
+    them and dropped Helm's labels. It also includes the Secrets defined in the preset (registry credentials and the
+    Vault token), because the preset's owner has their values.
     """
     if isinstance(step, SecretStep):
         yield "Secret", step.namespace, step.name
@@ -42,7 +43,10 @@ def _list_recreated_objects(step: Step) -> Iterator[tuple[str, str | None, str]]
 
 
 def select_backup(org: Organization, proposal: Proposal) -> Backup:
-    """The objects of an organization. Raises BevelError if it has no keys, or if its cluster is not the recorded one."""
+    """Return a backup of the organization's objects.
+
+    Raises BevelError if the organization has no keys, or if its cluster is not the one on record.
+    """
     loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.effect.cluster == org.cluster)
     network = proposal.network
     running = proposal.running
@@ -79,21 +83,25 @@ def _select_irreplaceable(
     recreated = {ref for step in steps for ref in _list_recreated_objects(step)}
     needed = {item.ref.name for item in produced_objects(step for step in steps if step.organization == org.name)}
     for obj in objects:
-        if _is_of_system(obj) or (obj.kind, obj.namespace, obj.name) in recreated:
+        if _is_system_object(obj) or (obj.kind, obj.namespace, obj.name) in recreated:
             continue
         if obj.name in needed or not is_of_controller(obj):
             yield obj
 
 
-def _is_of_system(obj: KubeObject) -> bool:
-    """Whether Helm or the cluster itself writes the object."""
-    return obj.text("type") in _TYPES or obj.name in _MADE_AGAIN or obj.labels.get(MANAGED_BY) == "Helm"
+def _is_system_object(obj: KubeObject) -> bool:
+    """Return whether the object is managed by Helm or by the cluster itself."""
+    return (
+        obj.text("type") in _SYSTEM_SECRET_TYPES
+        or obj.name in _SYSTEM_CONFIG_MAPS
+        or obj.labels.get(MANAGED_BY) == "Helm"
+    )
 
 
 def _strip_object(obj: KubeObject) -> MutableObject:
-    """An object without the fields that would prevent its creation in another cluster."""
+    """Return the object without the fields that would prevent creating it in another cluster."""
     meta = select_fields(obj.meta, "name", "namespace", "labels")
-    annotations = {key: text for key, text in obj.annotations.items() if not key.startswith(_THEIRS)}
+    annotations = {key: text for key, text in obj.annotations.items() if not key.startswith(_OMITTED_ANNOTATIONS)}
     if annotations:
         meta["annotations"] = annotations
     return {**select_fields(obj, *_FIELDS), "metadata": meta}

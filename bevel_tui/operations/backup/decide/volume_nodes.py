@@ -1,7 +1,7 @@
-"""Which volume claims belong to which node, whether or not the node is running.
+"""Map volume claims to the nodes they belong to, whether or not the nodes are running.
 
-Claims outlive pods and workloads. A node that is scaled to 0 still has its workload, but after `destroy` only the plan
-can tell whose claim it is, and how the node's pods were configured.
+Claims outlive pods and workloads. A node that is scaled to 0 still has its workload, but after `destroy` the plan is
+the only source for a claim's owner and for the node's pod configuration.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _RELEASE_ANNOTATION = "meta.helm.sh/release-name"
 
 
 class Place(NamedTuple):
-    """Where an organization's nodes are."""
+    """The cluster and namespace in which an organization's nodes run."""
 
     cluster: str
     organization: str
@@ -32,10 +32,10 @@ class Place(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class VolumeNode:
-    """A release with volumes. `chart` is empty if the release is not in the plan.
+    """A release that has volumes. `chart` is empty if the release is not in the plan.
 
-    A workload that is not installed is the planned one, with 0 replicas. `claims` are the names of the claims that the
-    node has or should have.
+    A workload that is not installed is represented by its planned manifest with 0 replicas. `claims` lists the names of
+    the claims that the node has or should have.
     """
 
     cluster: str
@@ -48,12 +48,12 @@ class VolumeNode:
 
     @property
     def id(self) -> str:
-        """The id of its release's step."""
+        """The ID of the release's step."""
         return release_id(self.cluster, self.namespace, self.release)
 
     @property
     def replicas(self) -> dict[ObjectRef, int]:
-        """The number of pods that each workload has outside of a backup."""
+        """The normal replica count of each workload, when no backup is running."""
         return {
             ObjectRef("apps/v1", workload.kind, workload.name, self.namespace): _count_pods(workload)
             for workload in self.workloads
@@ -61,27 +61,28 @@ class VolumeNode:
 
     @property
     def pod_spec(self) -> Object:
-        """The spec of the node's pods. One that may run as root is preferred, because only root can read all volumes."""
+        """The node's pod spec. A spec that may run as root is preferred, because only root can read all volumes."""
         specs = [workload.pod_spec for workload in self.workloads]
         return min(specs, key=lambda spec: spec.flag("securityContext", "runAsNonRoot")).json
 
     @property
     def is_stopped(self) -> bool:
-        """Whether the user has stopped the node, so that a backup must not start it."""
+        """Whether the user has stopped the node, in which case a backup must not start it."""
         return not any(self.replicas.values())
 
     @property
     def is_left_stopped(self) -> bool:
-        """Whether an interrupted backup has stopped the node."""
+        """Whether an interrupted backup left the node stopped."""
         return any(STOPPED in workload.labels and _count_pods(workload) for workload in self.workloads)
 
 
 def list_volume_nodes(
     place: Place, live: Sequence[Workload], claim_names: Collection[str], releases: Sequence[ReleaseStep]
 ) -> list[VolumeNode]:
-    """Return the nodes of a namespace in reverse order of installation, so that each precedes those that it depends on.
+    """Return a namespace's nodes in reverse installation order, so that each node comes before its dependencies.
 
-    `live` and `claim_names` are the namespace's workloads and claims, and `releases` are those planned for it.
+    `live` and `claim_names` are the existing workloads and claims, and `releases` are the releases planned for the
+    namespace.
     """
     workloads: dict[str, list[Workload]] = {}
     claims: dict[str, list[str]] = {}
@@ -109,7 +110,7 @@ def list_volume_nodes(
 
 
 def _list_uninstalled(step: ReleaseStep, live: Iterable[Workload]) -> list[Workload]:
-    """The planned workloads of a release that do not exist, scaled to 0."""
+    """Return the release's planned workloads that are not installed, with replicas set to 0."""
     absent = {(ref.kind, ref.name) for ref in list_rendered(step, *WORKLOAD_KINDS)}
     absent -= {(workload.kind, workload.name) for workload in live}
     return [
@@ -120,7 +121,7 @@ def _list_uninstalled(step: ReleaseStep, live: Iterable[Workload]) -> list[Workl
 
 
 def _list_template_claims(workload: Workload) -> Iterator[str]:
-    """The claims of a StatefulSet's pods. Those of its first pod stay when it is scaled to 0."""
+    """Yield the claim names of a StatefulSet's pods. The first pod's claims are included even if it is scaled to 0."""
     for template in workload.claim_templates:
         for number in range(max(_count_pods(workload), 1)):
             yield f"{template.name}-{workload.name}-{number}"

@@ -1,1 +1,1 @@
-"""What a renewal does, from the Secrets that `Running` has. Pure."""
+"""Decide which certificates to renew, based on the Secrets observed in the clusters. Does no I/O."""

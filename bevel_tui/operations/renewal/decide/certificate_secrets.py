@@ -1,4 +1,4 @@
-"""Find the Secrets whose own keys sign their new certificates, and those that nothing can renew."""
+"""Find the Secrets whose certificates can be renewed by self-signing, and those that cannot be renewed at all."""
 
 from __future__ import annotations
 
@@ -31,8 +31,11 @@ from bevel_tui.records.steps import ObjectRef
 
 @dataclass(frozen=True, slots=True)
 class CertificateSecret:
-    """A Secret with a certificate and its key. `now` and `before` are the certificates (PEM) by entry; `before` has
-    those that were replaced until their renewal has finished."""
+    """A Secret that holds a certificate and its key.
+
+    `now` maps data keys to the current PEM certificates. `before` holds the previous certificates while a renewal is in
+    progress.
+    """
 
     cluster: str
     organization: str
@@ -48,12 +51,12 @@ class CertificateSecret:
 
     @property
     def replaced(self) -> list[tuple[bytes, bytes]]:
-        """Old and new certificates."""
+        """The (old, new) certificate pairs of the renewal in progress."""
         return [(old, self.now[key]) for key, old in self.before.items()]
 
     @property
     def lacks(self) -> tuple[str, ...]:
-        """The DNS names that the server's certificate should contain, but does not."""
+        """The required DNS names that are missing from the server's certificate."""
         server_certificate = read_pem(self.pem.decode(errors="replace"))
         return tuple(
             name
@@ -63,16 +66,18 @@ class CertificateSecret:
 
     @property
     def has_outside_issuer(self) -> bool:
-        """Whether somebody else issued the certificate, so that signing it with its own key would break their chain."""
+        """Whether the certificate comes from an external issuer, in which case self-signing would break its chain of
+        trust.
+        """
         certificate = parse_certificate(self.pem)
         return not is_self_signed(certificate) and (is_authority(certificate) or not self.own.has_chart_ca)
 
     def is_due(self, deadline: float) -> bool:
-        """Whether its renewal is unfinished, it lacks a name, or a certificate expires before the deadline."""
+        """Return whether a renewal is unfinished, a DNS name is missing, or a certificate expires before the deadline."""
         return bool(self.before or self.lacks) or min(map(read_expiry, self.now.values())) < deadline
 
     def report(self, state: State, text: str = "") -> Renewal:
-        """Report the state of its renewal."""
+        """Return a renewal report for this Secret."""
         return Renewal(
             state=state,
             cluster=self.cluster,
@@ -87,7 +92,7 @@ class CertificateSecret:
 def find_due_secrets(
     network: Network, running: Running, wanted: RenewalScope
 ) -> tuple[list[CertificateSecret], list[Renewal]]:
-    """The Secrets of this operator's organizations to renew, and reports about those that cannot be renewed."""
+    """Return the managed organizations' Secrets that are due for renewal, and reports for those that cannot be renewed."""
     certificates = platform(network.platform.type).certificates()
     if certificates is None:
         return [], []
@@ -111,7 +116,9 @@ def find_due_secrets(
 
 
 def _find_first_expiry(secret: KubeObject, keys: Collection[str], deadline: float) -> CertificateFacts | None:
-    facts = take_certificates({**secret, "data": dict(secret.data)})  # it erases the values
+    facts = take_certificates(
+        {**secret, "data": dict(secret.data)}
+    )  # pass a copy, because take_certificates erases the values
     expiring = [fact for fact in facts if fact.key in keys and fact.not_after < deadline]
     return min(expiring, key=lambda fact: fact.not_after, default=None)
 
@@ -120,10 +127,8 @@ def _read_secret(org: Organization, secret: KubeObject, layout: SelfSignedSecret
     data = secret.data
     if layout is None or not data.get(layout.key) or not _decode_certificates(data, layout.certificate):
         return None
-    now, before = (
-        {key: pem for key in layout.places if (pem := _decode_certificates(data, key + suffix))}
-        for suffix in ("", BEFORE)
-    )
+    now = {key: pem for key in layout.places if (pem := _decode_certificates(data, key))}
+    before = {key: pem for key in layout.places if (pem := _decode_certificates(data, key + BEFORE))}
     ref = ObjectRef("v1", "Secret", secret.name, secret.namespace)
     return CertificateSecret(org.cluster, org.name, ref, layout, now, before)
 

@@ -1,4 +1,4 @@
-"""The decision of `renew`: which certificates are due, and whether they can be renewed now."""
+"""Decide which certificates are due for `renew`, and whether they can be renewed now."""
 
 from __future__ import annotations
 
@@ -18,29 +18,35 @@ from bevel_tui.records.steps import Step
 
 @dataclass(frozen=True, slots=True)
 class RenewalProposal:
-    """A ledger with CAs has `organizations`. The others have `secrets` whose own keys sign their certificates."""
+    """The certificates to renew.
+
+    `organizations` is set for ledgers that have CAs. For other ledgers, `secrets` lists the Secrets with self-signed
+    certificates.
+    """
 
     network: Network
     steps: tuple[Step, ...]
     organizations: tuple[OrganizationCertificates, ...] = ()
     secrets: tuple[CertificateSecret, ...] = ()
-    #: certificates that expire soon, and that nothing can renew
+    #: certificates that expire soon but cannot be renewed
     unrenewable: tuple[Renewal, ...] = ()
 
     def list_reports(self) -> Iterator[Renewal]:
-        """What is due, and what cannot be renewed."""
+        """Yield a report for each certificate that is due or cannot be renewed."""
         for organization in self.organizations:
             yield from organization.list_reports()
         for secret in self.secrets:
-            lack = (
-                f"it does not contain {', '.join(secret.lacks)}, so clients reject the server" if secret.lacks else ""
-            )
-            yield secret.report("due", "resuming an interrupted renewal" if secret.before else lack)
+            reason = ""
+            if secret.before:
+                reason = "resuming an interrupted renewal"
+            elif secret.lacks:
+                reason = f"it is not valid for {', '.join(secret.lacks)}, so clients reject the server"
+            yield secret.report("due", reason)
         yield from self.unrenewable
 
 
 def list_due_renewals(proposal: Proposal, scope: RenewalScope) -> RenewalProposal:
-    """What is due in this operator's organizations. Raises BevelError."""
+    """Return the renewals that are due in the managed organizations. Raises BevelError."""
     network = proposal.network
     running = proposal.running
     if platform(network.platform.type).renewal() is not None:
@@ -50,7 +56,10 @@ def list_due_renewals(proposal: Proposal, scope: RenewalScope) -> RenewalProposa
 
 
 def decide_renewal(proposal: Proposal, scope: RenewalScope) -> RenewalProposal:
-    """As `list_due_renewals`, but raises BevelError if an organization with due certificates is stopped."""
+    """Return the renewals that are due.
+
+    Unlike `list_due_renewals`, raise BevelError if an affected organization is stopped.
+    """
     renewal = list_due_renewals(proposal, scope)
     due = [organization for organization in renewal.organizations if organization.due or organization.ca_due]
     apply_to_each(lambda organization: find_preparing_container(organization, proposal.running), due)

@@ -1,4 +1,4 @@
-"""Which certificates of the organizations with CAs are due, including those of the CAs."""
+"""Decide which certificates are due for renewal in organizations that have a CA, including the CA's own certificate."""
 
 from __future__ import annotations
 
@@ -27,22 +27,21 @@ from bevel_tui.records.effects import USER
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object
 
-#: minimum remaining lifetime of a CA in seconds while other certificates are renewed: a year for them, and half a
-#: year to spare
-_CA_LASTS = 548 * 86400.0
-#: after this time, an unfinished run no longer prevents the next renewal of the CA
-_RECENT = timedelta(days=30)
-_EXPIRED = (
-    "the ledger identifies this administrator by its certificate, which must be valid to register its replacement"
-)
+#: the lifetime in seconds that a CA must have left when other certificates are renewed: one year for the new
+#: certificates, plus a six-month margin
+_MIN_CA_LIFETIME = 548 * 86400.0
+#: after this long, an unfinished run no longer prevents the CA from being renewed again
+_UNFINISHED_RUN_WINDOW = timedelta(days=30)
+_EXPIRED = "the ledger identifies this administrator by an expired certificate, so a new one cannot be registered"
 _LIMITED_BY_CA = "no certificate can outlive its CA, so the CA has to be renewed first"
 
 
 @dataclass(frozen=True, slots=True)
 class RenewalScope:
-    """The certificates to renew: those that expire within `within` seconds, and with `authorities` those of all CAs.
+    """Selects the certificates to renew.
 
-    With `new_keys`, only those of these users (``USER`` or ``ORGANIZATION/USER``).
+    Certificates that expire within `within` seconds are renewed, and so are all CA certificates if `authorities` is
+    true. If `new_keys` is set, only the users it lists (``USER`` or ``ORGANIZATION/USER``) are renewed.
     """
 
     within: float
@@ -53,34 +52,39 @@ class RenewalScope:
 def list_due_organizations(
     network: Network, running: Running, wanted: RenewalScope
 ) -> tuple[OrganizationCertificates, ...]:
-    """This operator's organizations with the certificates that are due in each. Raises BevelError."""
+    """Return the managed organizations, each with the certificates that are due. Raises BevelError."""
     own = [organization for organization in network.organizations if organization.managed]
-    everywhere = apply_to_each(lambda organization: _decide_organization(network, organization, running, wanted), own)
+    all_orgs = apply_to_each(lambda organization: _decide_organization(network, organization, running, wanted), own)
     if wanted.new_keys:
-        _choose_users(everywhere, wanted.new_keys)
-    return tuple(everywhere)
+        _mark_users_due(all_orgs, wanted.new_keys)
+    return tuple(all_orgs)
 
 
-def _choose_users(everywhere: Sequence[OrganizationCertificates], names: Iterable[str]) -> None:
-    """Make these users due. Raises BevelError(USAGE)."""
+def _mark_users_due(all_orgs: Sequence[OrganizationCertificates], names: Iterable[str]) -> None:
+    """Mark the named users as due. Raises BevelError(USAGE) if a name is unknown or ambiguous."""
     users = {
         f"{org.organization.name}/{name}": (org, user)
-        for org in everywhere
+        for org in all_orgs
         for name, user in find_users(org).items()
         if name in org.own.list_users(org.organization)
     }
     for name in names:
         matches = [full_name for full_name, (_, user) in users.items() if name in (full_name, user.name)]
         if len(matches) != 1:
-            raise _unclear_user_error(name, matches, list(users))
+            raise _user_lookup_error(name, matches, list(users))
         org, user = users[matches[0]]
         if user not in org.due:
             org.due += (user,)
 
 
-def _unclear_user_error(name: str, matches: list[str], known: list[str]) -> BevelError:
-    message = f"bevel-tui has enrolled {'more than one' if matches else 'no'} user {name!r} for your organizations."
-    remedy = f"Use one of: {', '.join(matches or known)}." if known else "Only the preset's users can get new keys."
+def _user_lookup_error(name: str, matches: list[str], known: list[str]) -> BevelError:
+    if matches:
+        message = f"More than one of your organizations has a user named {name!r}."
+    else:
+        message = f"bevel-tui has not enrolled a user named {name!r} in your organizations."
+    remedy = (
+        f"Use one of: {', '.join(matches or known)}." if known else "Only users listed in the preset can get new keys."
+    )
     return BevelError(Code.USAGE, message, remedy=remedy)
 
 
@@ -98,13 +102,15 @@ def _decide_organization(
 
 
 def _find_barred_users(org: OrganizationCertificates, running: Running) -> dict[str, str]:
-    """The users whose keys must not get another certificate, each with the reason."""
+    """Return the users whose keys must not get a new certificate, mapped to the reason."""
     deploy = f"bevel-tui deploy {org.network.name}"
     reasons = {
-        name: f"it is not in the preset; revoke it: {deploy} --allow-destructive {USER}{org.organization.name}/{name}"
+        name: f"the user is not in the preset; to revoke it, run: {deploy} --allow-destructive {USER}{org.organization.name}/{name}"
         for name in find_users(org).keys() - org.own.list_users(org.organization).keys()
     }
-    return reasons | dict.fromkeys(list_unfinished(org, find_record(org, running)), f"finish its revocation: {deploy}")
+    return reasons | dict.fromkeys(
+        list_unfinished(org, find_record(org, running)), f"finish revoking this user: {deploy}"
+    )
 
 
 def _read_annotations(org: OrganizationCertificates, secrets: Iterable[Object], now: float) -> None:
@@ -112,7 +118,9 @@ def _read_annotations(org: OrganizationCertificates, secrets: Iterable[Object], 
     if CA_PERIOD in annotations:
         org.ca_period = timedelta(seconds=float(annotations[CA_PERIOD]))
     if UNFINISHED in annotations:
-        org.ca_renewed = datetime.fromtimestamp(now, UTC) - datetime.fromisoformat(annotations[UNFINISHED]) < _RECENT
+        org.ca_renewed = (
+            datetime.fromtimestamp(now, UTC) - datetime.fromisoformat(annotations[UNFINISHED]) < _UNFINISHED_RUN_WINDOW
+        )
 
 
 def _decide_due_certificates(
@@ -147,22 +155,28 @@ def _is_due(identity: EnrolledIdentity, deadline: float) -> bool:
 
 
 def _is_ca_due(org: OrganizationCertificates, wanted: RenewalScope, now: float, *, has_due_identities: bool) -> bool:
-    """No certificate outlives its CA, so the CA is renewed with the others if its remaining lifetime is short."""
+    """Return whether the CA certificate should be renewed.
+
+    No certificate can outlive its CA, so a CA with little lifetime left is renewed together with the other
+    certificates.
+    """
     if not org.known.ca:
         return False
     if org.known.ca_before is not None:
         return True
     seconds_left = read_expiry(org.known.ca) - now
-    is_needed = seconds_left < wanted.within or (has_due_identities and seconds_left < _CA_LASTS)
+    is_needed = seconds_left < wanted.within or (has_due_identities and seconds_left < _MIN_CA_LIFETIME)
     return (wanted.authorities or is_needed) and not org.ca_renewed
 
 
 def _is_limited_by_ca(org: OrganizationCertificates, identity: EnrolledIdentity, now: float) -> bool:
-    """Whether the CA's present certificate leaves no room for a later expiry date."""
+    """Return whether the CA certificate expires too soon for a renewal to extend this identity's certificates."""
     return not identity.cut_off and read_expiry(org.known.ca) <= max(now, *(entry.ends for entry in identity.held))
 
 
 def _is_locked_out(org: OrganizationCertificates, identity: EnrolledIdentity, now: float) -> bool:
-    """Whether an administrator would have to register the new certificate with an expired one."""
+    """Return whether the identity is an administrator who cannot register a new certificate because the current one has
+    expired.
+    """
     has_expired = identity.role == "administrator" and not identity.cut_off and identity.held[0].ends < now
     return has_expired and org.own.is_administrator_in_ledger(org.organization)
